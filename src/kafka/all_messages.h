@@ -52,6 +52,7 @@
 #include "kafka/messages/init_producer_id.h"
 #include "kafka/messages/inspect_source.h"
 #include "kafka/messages/job_batches.h"
+#include "kafka/messages/job_calls.h"
 #include "kafka/messages/job_facts.h"
 #include "kafka/messages/job_steps.h"
 #include "kafka/messages/join_group.h"

@@ -111,7 +111,9 @@
   API(32070, SkipOffsets, 0, 0, 0, 0, 0, kYes)              \
   API(32080, SaveSteps, 0, 0, 0, 0, 0, kNo)                 \
   API(32081, ListSteps, 0, 0, 0, 0, 0, kNo)                 \
-  API(32082, SignalJob, 0, 0, 0, 0, 0, kNo)
+  API(32082, SignalJob, 0, 0, 0, 0, 0, kNo)                 \
+  API(32090, CallChildren, 0, 0, 0, 0, 0, kNo)              \
+  API(32091, DescribeCalls, 0, 0, 0, 0, 0, kNo)
 
 // One line per message that travels as bytes inside others, with a version of its own:
 //   MESSAGE(name, versions of the codec); none is flexible

@@ -45,6 +45,8 @@ inline constexpr std::uint32_t kLevelOfOrderedTopics = 13;
 inline constexpr std::uint32_t kLevelOfPrefetch = 13;
 // A job saves steps, and waits in them.
 inline constexpr std::uint32_t kLevelOfSteps = 13;
+// A job calls child jobs, and waits for their ends.
+inline constexpr std::uint32_t kLevelOfChildJobs = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

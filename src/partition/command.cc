@@ -2,6 +2,7 @@
 
 #include "base/command_kinds.h"
 #include "base/fields.h"
+#include "partition/children/child_fields.h"
 #include "partition/job_batches/job_batch_fields.h"
 
 namespace kontiki::partition {
@@ -46,7 +47,14 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<72, ForgetJobBatches>,              //
                            KindRow<80, AddObject>,                     //
                            KindRow<81, ReplaceObjects>,                //
-                           KindRow<90, SaveSteps>>;
+                           KindRow<90, SaveSteps>,                     //
+                           KindRow<100, AnnounceChildren>,             //
+                           KindRow<101, ChildPage>,                    //
+                           KindRow<102, SettleChildren>,               //
+                           KindRow<103, OpenCall>,                     //
+                           KindRow<104, CallPage>,                     //
+                           KindRow<105, EndChildren>,                  //
+                           KindRow<106, ShelveChildren>>;
 
 std::uint8_t kind_of_command(const Command& command) {
   if (const auto* change = std::get_if<share::Change>(&command); change && change->lock.stated_taker)
@@ -70,14 +78,14 @@ bool read_unique_jobs(ByteReader& in, UniqueJobs& jobs) {
   return read(in, jobs, kHasMore);
 }
 
-template <class Value>
-void write_batch_command(ByteWriter& out, const Value& command) {
-  write_fields(out, StoredJobBatchFields{}, command);
+template <class Format, class Value>
+void write_in_format(ByteWriter& out, const Value& command) {
+  write_fields(out, Format{}, command);
 }
 
-template <class Value>
-bool read_batch_command(ByteReader& in, Value& command) {
-  return read_fields(in, StoredJobBatchFields{}, command);
+template <class Format, class Value>
+bool read_in_format(ByteReader& in, Value& command) {
+  return read_fields(in, Format{}, command);
 }
 
 struct CommandFields {
@@ -121,7 +129,13 @@ struct CommandFields {
   template <class Self>
     requires Is<Self, JoinJobBatches> || Is<Self, JobBatchPage> || Is<Self, ForgetJobBatches>
   void fields(auto& io, Self& self) const {
-    io.by(self, write_batch_command, read_batch_command);
+    io.by(self, write_in_format<StoredJobBatchFields>, read_in_format<StoredJobBatchFields>);
+  }
+  template <class Self>
+    requires Is<Self, AnnounceChildren> || Is<Self, ChildPage> || Is<Self, SettleChildren> ||
+             Is<Self, OpenCall> || Is<Self, CallPage> || Is<Self, EndChildren> || Is<Self, ShelveChildren>
+  void fields(auto& io, Self& self) const {
+    io.by(self, write_in_format<StoredChildFields>, read_in_format<StoredChildFields>);
   }
 
   std::uint8_t kind = 0;

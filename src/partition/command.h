@@ -11,6 +11,7 @@
 #include "model/ids.h"
 #include "model/offset_gaps.h"
 #include "model/transaction.h"
+#include "partition/children/child_commands.h"
 #include "partition/copy_state.h"
 #include "partition/job_batches/job_batch_commands.h"
 #include "partition/move_commands.h"
@@ -65,7 +66,8 @@ using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, s
                              MovePlan, EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs,
                              FollowSource, PromoteCopy, ForgetSchedules, share::NoteJobs, NoteGaps, IdPage,
                              SkipTime, share::AdoptNotes, JoinJobBatches, JobBatchPage, ForgetJobBatches,
-                             AddObject, ReplaceObjects, ExpireRecords, SaveSteps>;
+                             AddObject, ReplaceObjects, ExpireRecords, SaveSteps, AnnounceChildren, ChildPage,
+                             SettleChildren, OpenCall, CallPage, EndChildren, ShelveChildren>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

@@ -48,6 +48,7 @@ void Partition::step_down() {
   ahead_.clear();
   if (Uniqueness* unique = uniqueness_.find()) unique->forget_pending_below(share::kOffsetMax);
   if (JobBatchState* known = find_batches()) known->pending = {};
+  if (ChildJobState* known = find_child_jobs()) known->pending.clear();
 }
 
 void Partition::stamp(std::span<std::byte> batch, const Admission& admission) const {
@@ -176,6 +177,7 @@ void Partition::apply(const Entry& entry, RecentEnds* ends, TryLog* tries) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
   CHECK(entry.header.base_offset == high_watermark_, "offsets have no holes");
   CHECK(entry.header.term >= started_term_, "terms never fall");
+  const Offset earlier_start = log_start_;
   // An announcement counts for the next entry only.
   std::optional<UniqueJobs> announced;
   if (Uniqueness* unique = uniqueness_.find()) announced = std::exchange(unique->announced, std::nullopt);
@@ -199,6 +201,7 @@ void Partition::apply(const Entry& entry, RecentEnds* ends, TryLog* tries) {
   if (uniqueness_.find() != nullptr && uniqueness_->is_empty() && !uniqueness_->has_pending())
     uniqueness_.reset();
   if (rare_.find() != nullptr) follow_in_batches(entry);
+  if (rare_.find() != nullptr) follow_in_child_jobs(entry, earlier_start);
   applied_ = entry.header.index;
 }
 
@@ -373,9 +376,10 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
     apply_gaps(noted->gaps);
   } else if (const auto* save = std::get_if<SaveSteps>(&*command)) {
     apply_steps(*save, entry.header.index);
-  } else if (!apply_to_batches(*command)) {
+  } else if (!apply_to_batches(*command) && !apply_to_child_jobs(*command)) {
     producers_.expire();
   }
+  if (rare_.find() != nullptr) follow_in_child_jobs(*command, entry.header.index);
 }
 
 void Partition::log_start_moved(const LogStart& start) {

@@ -28,6 +28,8 @@
 #include "base/slice.h"
 #include "model/entry.h"
 #include "model/record_batch.h"
+#include "partition/children/calls.h"
+#include "partition/children/children.h"
 #include "partition/command.h"
 #include "partition/job_batches/job_batches.h"
 #include "partition/job_batches/pending_joins.h"
@@ -42,6 +44,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -130,6 +133,12 @@ class Partition {
                 const UniqueJobs* jobs = nullptr);
   // This command was proposed, and its records right behind it.
   void appended(const JoinJobBatches& join) { rare_.edit().batches.edit().pending.add(join); }
+  void appended(const AnnounceChildren& children);
+  // The offset of this child, applied or pending. None: the partition does not know it.
+  std::optional<Offset> offset_of_child(const CallId& call, std::uint16_t number) const;
+  // These calls have closed since the last time, while this replica led.
+  ClosedCalls take_closed_calls();
+  bool has_closed_calls() const { return !rare_->child_jobs->closed.empty(); }
   // This command, which has no batch, was proposed. Requires can_produce().
   void appended(const UniqueJobs& jobs);
   // A beginning that judge() calls new was proposed. The producer's batches may follow it at once.
@@ -196,6 +205,8 @@ class Partition {
   const JobBatches& batches() const { return rare_->batches->applied; }
   const PendingJoins& pending_joins() const { return rare_->batches->pending; }
   const StepTable& steps() const { return *rare_->steps; }
+  const Children& children() const { return rare_->child_jobs->children; }
+  const Calls& calls() const { return rare_->child_jobs->calls; }
   const OffsetGaps& gaps() const { return rare_->gaps; }
   const Tier& tier() const { return rare_->tier; }
   // Its settings say so, or it has had objects.
@@ -242,6 +253,19 @@ class Partition {
     friend bool operator==(const JobBatchState& a, const JobBatchState& b) { return a.applied == b.applied; }
   };
 
+  struct ChildJobState {
+    Children children;
+    Calls calls;
+    // These two are the leader's own. The replica's uncommitted bytes bound the first, and the calls the second.
+    std::map<Children::Tie, Offset> pending;
+    ClosedCalls closed;
+
+    bool is_empty() const { return children.is_empty() && calls.is_empty(); }
+    friend bool operator==(const ChildJobState& a, const ChildJobState& b) {
+      return a.children == b.children && a.calls == b.calls;
+    }
+  };
+
   // The newest run of expired records among which some were unfinished. It is the replica's own, so it is not compared.
   struct ExpiredJobs {
     Offset from{0};
@@ -256,6 +280,7 @@ class Partition {
     share::SpentKeys spent_keys;
     Lazy<JobBatchState> batches;
     Lazy<StepTable> steps;
+    Lazy<ChildJobState> child_jobs;
     Tier tier;
     ExpiredJobs expired;
     friend bool operator==(const Rare&, const Rare&) = default;
@@ -293,6 +318,19 @@ class Partition {
   void follow_in_steps(const share::Change& change);
   void drop_steps(Offset first, Offset last);
   void drop_steps_of_plan(std::uint64_t number);
+
+  // children/partition_children.cc
+  ChildJobState* find_child_jobs();
+  bool is_unfinished(std::string_view group, Offset job) const;
+  // Returns false unless the command is one of child jobs.
+  bool apply_to_child_jobs(Command& command);
+  void apply_settling(const SettleChildren& settle);
+  void follow_in_child_jobs(const Command& command, Index entry);
+  void follow_in_child_jobs(const Entry& entry, Offset earlier_start);
+  void follow_in_calls(const SaveSteps& save, Index entry);
+  // These two require find_child_jobs().
+  void follow_in_child_jobs(const share::Change& change, std::optional<ChildEnd> finished);
+  void lose_child_jobs(Offset first, Offset last, ChildEnd end);
 
   // partition_start.cc
   void move_start(Offset offset);

@@ -31,7 +31,8 @@ constexpr std::uint16_t kBatchesVersion = 15;
 constexpr std::uint16_t kFirstAddsVersion = 17;
 // It has the number and the state of one of the versions above, and then the takers of the locks.
 constexpr std::uint16_t kTakersVersion = 18;
-// It has the number and the state of a version below 18, whether takers follow, the takers, and then the steps.
+// It has the number and the state of a version below 18, whether takers follow, the takers, and then the steps, the children and
+// the calls.
 constexpr std::uint16_t kStepsVersion = 19;
 
 share::Form form_of_groups(std::uint16_t version) {
@@ -78,7 +79,7 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
                                 : !transactions_->is_empty()  ? kTransactionsVersion
                                                               : kPlainVersion;
   const bool has_takers = share_groups_->has_stated_takers();
-  const bool has_steps = !steps().is_empty();
+  const bool has_steps = !steps().is_empty() || !rare_->child_jobs->is_empty();
   ByteWriter out = begin_saved_state(kMagic, has_steps    ? kStepsVersion
                                              : has_takers ? kTakersVersion
                                                           : version);
@@ -100,7 +101,7 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   if (has_batches) batches().write(out);
   if (has_steps) write_fields(out, PlainFields{}, has_takers);
   if (has_takers) share_groups_->write_takers(out);
-  if (has_steps) steps().write(out);
+  if (has_steps) write_fields(out, PlainFields{}, steps(), children(), calls());
   return tier().around(end_saved_state(std::move(out)));
 }
 
@@ -153,7 +154,10 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& en
     return false;
   if (has_steps && !read_fields(in, PlainFields{}, has_takers)) return false;
   if (has_takers && !share_groups_.edit().read_takers(in)) return false;
-  if (has_steps && !rare_.edit().steps.edit().read(in)) return false;
+  if (has_steps &&
+      !read_fields(in, PlainFields{}, rare_.edit().steps.edit(), rare_.edit().child_jobs.edit().children,
+                   rare_.edit().child_jobs.edit().calls))
+    return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

@@ -14,6 +14,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,6 +74,10 @@ class Children {
   // So many open children wait in the window with a result or an error.
   std::int64_t archiving() const { return archiving_; }
   bool awaits_steps(Offset job) const;
+  // The next records have these children.
+  std::span<const ChildRows> announced() const {
+    return announced_ ? announced_->calls : std::span<const ChildRows>();
+  }
   // Whether a SettleChildren with these times would forget a call, or correct its date.
   bool has_old_calls(std::int64_t at_ms, std::int64_t due_ms) const;
   // The page has the first open children from this offset on, without the orphans.

@@ -50,7 +50,8 @@ bool Partition::apply_to_child_jobs(Command& command) {
   } else if (auto* opened = std::get_if<OpenCall>(&command)) {
     // The call's step may have got its value since the leader's decision.
     const StepPlace* step = steps().find(opened->call.parent, opened->call.key());
-    if (is_unfinished(opened->group, opened->call.parent) && (step == nullptr || step->state == StepState::kOpen))
+    if (is_unfinished(opened->group, opened->call.parent) &&
+        (step == nullptr || step->state == StepState::kOpen))
       state().calls.open(std::move(opened->group), std::move(opened->call));
   } else if (auto* page = std::get_if<CallPage>(&command)) {
     ClosedCalls replaced;
@@ -109,7 +110,8 @@ void Partition::lose_child_jobs(Offset first, Offset last, ChildEnd end) {
 void Partition::follow_in_calls(const SaveSteps& save, Index entry) {
   if (ChildJobState* state = find_child_jobs())
     for (const JobStep& step : save.steps)
-      if (step.kind == StepKind::kCall && !step.is_open()) state->calls.close(save.job, step.key(), state->closed);
+      if (step.kind == StepKind::kCall && !step.is_open())
+        state->calls.close(save.job, step.key(), state->closed);
   if (save.awaited.empty()) return;
   const auto lacks_call = [&](const StepPlace& step) {
     return step.is_awaited && step.kind == StepKind::kCall && calls().find(save.job, step.key) == nullptr;
@@ -129,7 +131,8 @@ void Partition::follow_in_child_jobs(const Command& command, Index entry) {
     for (const Offset job : note->cancelled) lose_child_jobs(job, job, kCancelled);
     for (const share::Change& one : note->changes) follow_in_child_jobs(one, kCancelled);
   } else if (const auto* cancelled = std::get_if<CancelJobs>(&command)) {
-    for (const WaitingRecord& job : cancelled->cancel.records) lose_child_jobs(job.offset, job.offset, kCancelled);
+    for (const WaitingRecord& job : cancelled->cancel.records)
+      lose_child_jobs(job.offset, job.offset, kCancelled);
     for (const share::Change& one : cancelled->changes) follow_in_child_jobs(one, kCancelled);
   } else if (const auto* adopted = std::get_if<share::AdoptNotes>(&command)) {
     for (const share::Change& one : adopted->changes) follow_in_child_jobs(one, std::nullopt);

@@ -7,6 +7,7 @@
 #include "kafka/messages/describe_share_records.h"
 #include "kafka/messages/describe_ties.h"
 #include "kafka/messages/job_batches.h"
+#include "kafka/messages/job_calls.h"
 #include "kafka/messages/job_facts.h"
 #include "kafka/messages/job_steps.h"
 #include "kafka/messages/list_delayed.h"
@@ -16,6 +17,8 @@
 #include "kafka/messages/skip_offsets.h"
 #include "kafka/messages/steer_jobs.h"
 #include "metadata/result_topics.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>
@@ -157,6 +160,24 @@ Permit<kafka::ListStepsResponse> permit(const CallerRef& caller, kafka::ListStep
 
 Permit<kafka::SignalJobResponse> permit(const CallerRef& caller, kafka::SignalJobRequest& request) {
   return need_topic<kafka::SignalJobResponse>(caller, AclOperation::kWrite, request.topic);
+}
+
+// The adds check the right to write again. A call that cannot get its children is not opened at all.
+Permit<kafka::CallChildrenResponse> permit(const CallerRef& caller, kafka::CallChildrenRequest& request) {
+  using Response = kafka::CallChildrenResponse;
+  auto permit = need_topic<Response>(caller, AclOperation::kRead, request.topic);
+  if (permit.refusal) return permit;
+  for (const auto& place : request.places)
+    if (auto of_child = need_topic<Response>(caller, AclOperation::kWrite, place.queue); of_child.refusal) {
+      of_child.refusal->error_message =
+          fmt::format("the user may not write to the queue '{}' of a child", place.queue);
+      return of_child;
+    }
+  return need_group<Response>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::DescribeCallsResponse> permit(const CallerRef& caller, kafka::DescribeCallsRequest& request) {
+  return need_topic<kafka::DescribeCallsResponse>(caller, AclOperation::kRead, request.topic);
 }
 
 Permit<kafka::DescribeJobsResponse> permit(const CallerRef& caller, kafka::DescribeJobsRequest& request) {
