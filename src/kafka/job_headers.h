@@ -1,6 +1,7 @@
 // The headers of a job that make it unique or urgent, and those that a redrive gives it. Pure.
 #pragma once
 
+#include "model/child_jobs.h"
 #include "model/job_option_headers.h"
 #include "model/priority.h"
 #include "model/record_batch.h"
@@ -19,8 +20,9 @@ inline constexpr std::string_view kAddTokenHeader = "x-opt-add-token";
 // The gateway's form of it: a little-endian u32, and then the token. The number is the
 // metadata::Topic::routing() that chose the partition. A queue with a higher one answers for a known token, and refuses a new one.
 inline constexpr std::string_view kRoutedTokenHeader = "x-opt-add-n";
+// The header of a child serves as its token.
 inline bool is_token_header(std::string_view name) {
-  return name == kAddTokenHeader || name == kRoutedTokenHeader;
+  return name == kAddTokenHeader || name == kRoutedTokenHeader || name == kCallHeader;
 }
 // How often the job was sent back from its dead letters, as digits.
 inline constexpr std::string_view kRedrivesHeader = "__dlq.redrives";

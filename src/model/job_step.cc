@@ -3,6 +3,7 @@
 #include "base/fields.h"
 #include "base/fnv.h"
 
+#include <utility>
 #include <vector>
 
 namespace kontiki {
@@ -58,8 +59,13 @@ std::optional<JobSteps> decode_steps(Bytes bytes) {
 // No handler has seen the end of an open wait for a signal, so its timeout may begin again.
 JobSteps steps_after_redrive(JobSteps of_letter) {
   std::erase_if(of_letter, [](const JobStep& step) {
+    if (step.kind == StepKind::kCall) return step.value.empty();
     return step.has_failed || (step.is_open() && step.kind != StepKind::kSleep);
   });
+  // A call keeps the ends of its children, so that only the failed ones run again.
+  for (JobStep& step : of_letter)
+    if (step.kind == StepKind::kCall && (step.has_failed || step.is_open()))
+      step = {StepKind::kCall, StepState::kOpen, std::move(step.name), std::move(step.value), step.at_ms};
   return of_letter;
 }
 

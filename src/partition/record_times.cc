@@ -1,5 +1,6 @@
 #include "partition/record_times.h"
 
+#include "model/child_jobs.h"
 #include "model/job_batch_headers.h"
 #include "model/job_option_headers.h"
 #include "model/priority.h"
@@ -25,6 +26,7 @@ RecordTimes RecordTimes::of(const RecordBatchView::Record& record) {
     times.has_priority |= header.name == kPriorityHeader;
     times.has_unique_id |= header.name == kUniqueIdHeader;
     times.has_own_tries |= header.name == kTriesHeader;
+    times.is_child |= header.name == kCallHeader;
     if (header.name == kKeepsPlaceHeader)
       times.keeps_place = as_text(header.value.value_or(Bytes())) != "false";
     if (known == nullptr) return;

@@ -26,6 +26,7 @@ struct RecordTimes {
   bool has_priority = false;
   bool has_unique_id = false;
   bool has_own_tries = false;
+  bool is_child = false;
   bool keeps_place = true;  // by kKeepsPlaceHeader
 
   static RecordTimes of(const RecordBatchView::Record& record);

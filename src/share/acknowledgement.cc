@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "share/backoff.h"
+#include "share/offset_set.h"
 #include "share/own_tries.h"
 
 #include <fmt/format.h>
@@ -15,6 +16,10 @@ namespace {
 constexpr std::size_t kExpiredAtOnce = 10'000;  // ranges; the rest follows at once
 
 using Refused = AcknowledgeRefusal;
+
+bool is_child(Offset job, const Settings& settings) {
+  return settings.children != nullptr && settings.children->run_of(job);
+}
 
 Refused invalid(const Acknowledgement& one, std::string_view why) {
   return {AcknowledgeError::kInvalidRequest,
@@ -44,7 +49,7 @@ class Acknowledging {
   std::optional<Refused> take(Offset first, Offset last, AcknowledgeType type) {
     for (Offset at = first; at <= last;) {
       const auto& [start, range] = *window_.find(at);
-      const Offset to = std::min(range.last, last);
+      const Offset to = alike_until(at, std::min(range.last, last), settings_);
       if (range.state != State::kAcquired || range.holder->member != member_)
         return Refused{AcknowledgeError::kInvalidRecordState,
                        fmt::format("Offsets {} to {} are not acquired by this member, or not any more.",
@@ -145,9 +150,15 @@ std::vector<Part> undated_back_offs(const Window& window, std::int64_t now_ms) {
   return parts;
 }
 
+Offset alike_until(Offset first, Offset last, const Settings& settings) {
+  const auto children = settings.children == nullptr ? std::nullopt : settings.children->next(first);
+  if (!children) return last;
+  return std::min(last, children->first == first ? children->last : children->first - 1);
+}
+
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
               std::string_view reason) {
-  if (!settings.has_dead_letters)
+  if (!settings.has_dead_letters && !is_child(first, settings))
     return {.first = first, .last = last, .state = State::kFinished, .cause = cause};
   return {.first = first,
           .last = last,
@@ -160,12 +171,13 @@ Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, c
 Part accepted(Offset first, Offset last, std::int16_t deliveries, const Settings& settings, ResultKind kind,
               std::string_view text) {
   constexpr std::size_t kShortResultBytes = 256;  // a record with an error would save little
-  if (settings.accepted_ms == 0 || (kind == ResultKind::kNull && !settings.keeps_null))
+  const bool has_parent = is_child(first, settings);
+  const std::int64_t date_ms = has_parent ? settings.children_ms : settings.accepted_ms;
+  if (date_ms == 0 || (kind == ResultKind::kNull && !settings.keeps_null && !has_parent))
     return {
         .first = first, .last = last, .state = State::kFinished, .is_accepted = settings.names_acceptances};
-  WorkerResult result{settings.accepted_ms, kind, text};
-  if (settings.lacks_room && text.size() > kShortResultBytes)
-    result = {settings.accepted_ms, ResultKind::kNoRoom};
+  WorkerResult result{date_ms, kind, text};
+  if (settings.lacks_room && text.size() > kShortResultBytes) result = {date_ms, ResultKind::kNoRoom};
   return {first, last, State::kArchiving, deliveries, Cause::kAccepted, 0, as_reason(result)};
 }
 
@@ -188,7 +200,7 @@ void append_released(std::vector<Part>& parts, Offset first, Offset last, std::i
                      const Settings& settings) {
   while (first <= last) {
     const Offset noted = settings.own_tries == nullptr ? last + 1 : settings.own_tries->next(first);
-    const Offset alike = noted == first ? first : std::min(noted - 1, last);
+    const Offset alike = noted == first ? first : alike_until(first, std::min(noted - 1, last), settings);
     append(parts, released(first, alike, deliveries, settings));
     first = alike + 1;
   }
@@ -241,10 +253,14 @@ std::vector<Part> reprieve(const Window& window, const Settings& settings) {
   if (settings.has_dead_letters) return parts;
   for (const Offset first : window.archiving()) {
     const Window::Range& range = window.ranges().at(first);
-    if (range.cause == Cause::kDeliveryLimit && !is_last_try(range.deliveries, settings))
-      append(
-          parts,
-          {.first = first, .last = range.last, .state = State::kAvailable, .deliveries = range.deliveries});
+    if (range.cause != Cause::kDeliveryLimit || is_last_try(range.deliveries, settings)) continue;
+    for (Offset at = first; at <= range.last;) {
+      const Offset last = alike_until(at, range.last, settings);
+      if (!is_child(at, settings))
+        append(parts,
+               {.first = at, .last = last, .state = State::kAvailable, .deliveries = range.deliveries});
+      at = last + 1;
+    }
   }
   return parts;
 }

@@ -62,6 +62,9 @@ std::vector<Part> renewed(const Window& window, std::span<const Acknowledged::Re
 // The back-offs whose end the log does not know, with the rest of their waits. The window is the leader's.
 std::vector<Part> undated_back_offs(const Window& window, std::int64_t now_ms);
 
+// The records from `first` to the result, which is `last` at most, are all children or all none.
+// archived() and accepted() require that of their records.
+Offset alike_until(Offset first, Offset last, const Settings& settings);
 // These records are never delivered again: they become dead letters if the group has those. A letter gets
 // the worker's `reason` as UTF-8, cut to kReasonBytesMax.
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
@@ -85,7 +88,7 @@ std::vector<Part> give_up(const Window& window, std::string_view member, const S
 // Likewise, what is held by locks that have ended by `now_ms`. Records whose back-off has ended become available.
 std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settings& settings);
 // Records that wait for a dead letter after their last try become available, if the group has no dead letters any more
-// and allows further tries now.
+// and allows further tries now. Children stay, since their parents may have their ends.
 std::vector<Part> reprieve(const Window& window, const Settings& settings);
 
 }  // namespace kontiki::share

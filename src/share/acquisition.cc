@@ -277,7 +277,7 @@ Leftovers leftovers(const Groups& groups, const std::string& group, const JobInd
   for (auto run = index.expired().next(window.start()); run && found.parts.size() < kLeftoverPartsMax;) {
     if (room <= 0 && run->first != window.start()) break;
     const Part part = window.part_from(run->first);
-    const Offset last = std::min(run->last, part.last);
+    const Offset last = alike_until(run->first, std::min(run->last, part.last), settings);
     append(found.parts, archived(run->first, last, part.deliveries, Cause::kExpired, settings));
     found.expired += last - run->first + 1;
     room -= 2;

@@ -6,6 +6,7 @@
 
 namespace kontiki::share {
 
+class OffsetSet;
 class OwnTries;
 
 struct Settings {
@@ -24,6 +25,10 @@ struct Settings {
   bool names_acceptances = false;
   bool keeps_null = true;               // a job without a result gets a record, too
   const OwnTries* own_tries = nullptr;  // null: no job has more tries than delivery_count_limit
+  // A parent needs the result or the error of these jobs, so they become archiving in any case. Null: there are none.
+  const OffsetSet* children = nullptr;
+  // This is the date of their results, in ms since 1970.
+  std::int64_t children_ms = 0;
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 

@@ -67,6 +67,7 @@ std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arriv
     const auto times = partition::RecordTimes::of(record);
     if (times.has_other_headers && facts.lacks_ids) facts.lacks_ids = !has_name_header(record);
     facts.has_batch_headers |= times.has_batch_headers;
+    facts.has_call_headers |= times.is_child;
     facts.has_priority_headers |= times.has_priority;
     facts.has_unique_id_headers |= times.has_unique_id;
     if (times.has_own_tries)

@@ -28,10 +28,12 @@ std::optional<Refusal> check_ids(const OpenBatch& batch, const Arrival& arrival,
     if (!redriven.jobs.ids.empty() || !redriven.records.empty()) facts.unique = std::move(redriven);
     return std::nullopt;
   }
-  auto unique = find_repeats(arrival.partition, batch, unique_rule(arrival));
+  auto unique = find_repeats(arrival.partition, batch, unique_rule(arrival), facts.has_call_headers);
   if (!unique) return std::move(unique.error());
-  if (!unique->jobs.ids.empty() || !unique->jobs.more.tokens.empty() || !unique->records.empty())
+  if (unique->has_ids() || !unique->children.calls.empty()) {
+    if (!unique->children.calls.empty()) unique->children.group = arrival.topic;
     facts.unique = std::move(*unique);
+  }
   return std::nullopt;
 }
 

@@ -23,7 +23,7 @@ bool delivers_elsewhere(const Topic& topic) {
 // - keys and delays: check_target() and the redrive look at the records before they leave their source.
 // - priorities: check_target() looks at delayed records. Any other job with a wrong level is normal.
 // - schemas: a delayed record is checked at its source, and a dead letter has the schema of its job.
-// - features: a moved job has no token.
+// - features and children: a moved job has no token, and no parent.
 // check_ids() refuses no moved batch. It gives the jobs of a redrive their ids again.
 // check_partitions() refuses no moved batch. The source has chosen the partitions by the keys.
 // check_job_batches() refuses none either, and announces the jobs that a redrive brings back.
@@ -39,6 +39,7 @@ constexpr auto kChecks = std::to_array<Check>({
     {check_target, delivers_elsewhere, kProduced, kWait},
     {check_schemas, [](const Topic& topic) { return topic.checks_schemas || delivers_elsewhere(topic); },
      kProduced, kWait},
+    {check_children, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kProduced, kWait},
     {check_partitions, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->is_ordered; },
      kAll, kWait},
     {check_ids, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kAll, kWait},

@@ -41,6 +41,7 @@ struct Facts {
   std::int32_t relative_delays = 0;        // jobs whose delay counts from their arrival
   std::optional<UniqueBatch> unique = {};  // none: no ids, tokens or repeats
   bool has_batch_headers = false;
+  bool has_call_headers = false;
   bool has_priority_headers = false;
   bool has_unique_id_headers = false;
   std::int64_t most_own_tries = 0;
@@ -60,6 +61,7 @@ CheckFunction check_delays;
 CheckFunction check_priorities;
 CheckFunction check_target;
 CheckFunction check_schemas;
+CheckFunction check_children;
 CheckFunction check_partitions;
 CheckFunction check_ids;
 CheckFunction check_features;

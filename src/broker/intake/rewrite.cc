@@ -21,7 +21,7 @@ std::optional<Slice> rewrite(const OpenBatch& batch, const Facts& facts, partiti
   if (keeps_timestamps && header.codec() != Codec::kNone)
     admission.max_timestamp = facts.times ? std::max<std::int64_t>(facts.times->newest, -1) : -1;
   // Clients pass headers on. With its token, a job that is sent back would vanish.
-  const bool has_tokens = facts.unique && !facts.unique->jobs.more.tokens.empty();
+  const bool has_tokens = facts.has_call_headers || (facts.unique && !facts.unique->jobs.more.tokens.empty());
   if (!dates_delays && !has_repeats && !has_tokens) return std::nullopt;
 
   std::vector<NewRecord> kept;

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
+#include <memory>
 #include <optional>
 #include <unordered_map>
 #include <utility>
@@ -24,6 +26,8 @@ struct RecordIds {
   std::optional<IdHash> id = {};
   std::optional<IdHash> token = {};
   bool has_old_route = false;  // a repeat of the job may go to another partition
+  // Few jobs have one, and it is large.
+  std::unique_ptr<CallHeader> call = {};
 };
 
 constexpr std::size_t kIdsForgottenAtOnce = 32'768;
@@ -37,7 +41,8 @@ bool read_routed_token(const RecordHeader& header, const UniqueRule& rule, Recor
   return true;
 }
 
-Result<std::vector<RecordIds>, Refusal> ids_in(const OpenBatch& batch, const UniqueRule& rule) {
+Result<std::vector<RecordIds>, Refusal> ids_in(const OpenBatch& batch, const UniqueRule& rule,
+                                               bool has_children) {
   std::vector<RecordIds> all;
   BadRecords bad;
   const auto hash_in = [&bad](const OpenBatch::Record& record, std::string_view name) {
@@ -50,6 +55,11 @@ Result<std::vector<RecordIds>, Refusal> ids_in(const OpenBatch& batch, const Uni
   };
   batch.for_each([&](const OpenBatch::Record& record) {
     RecordIds& ids = all.emplace_back();
+    if (const auto call = has_children ? kafka::last_header(record, kCallHeader) : std::nullopt) {
+      if (auto header = decode_call_header(call->value.value_or(Bytes())))
+        ids.call = std::make_unique<CallHeader>(std::move(*header));
+      return;
+    }
     if (rule.takes_ids()) ids.id = hash_in(record, kafka::kUniqueIdHeader);
     const auto routed = kafka::last_header(record, kafka::kRoutedTokenHeader);
     if (!routed) ids.token = hash_in(record, kafka::kAddTokenHeader);
@@ -102,6 +112,28 @@ std::optional<UniqueIds::Known> earlier_in_batch(const OffsetsById& in_batch, co
   if (found == in_batch.end()) return std::nullopt;
   return UniqueIds::Known{found->second, 0, kNoProducer};
 }
+
+// The announcement of one batch's new children.
+class NewChildren {
+ public:
+  // Returns the child's offset if it is a repeat, and otherwise notes it at `next`.
+  std::optional<UniqueIds::Known> find_or_add(const partition::Partition& partition, const CallHeader& child,
+                                              Offset next) {
+    if (const auto known = partition.offset_of_child(child.call, child.number))
+      return UniqueIds::Known{*known, 0, kNoProducer};
+    const auto [earlier, is_new] = offsets_.try_emplace({child.call, child.number}, next);
+    if (!is_new) return UniqueIds::Known{earlier->second, 0, kNoProducer};
+    if (command_.calls.empty() || command_.calls.back().call != child.call)
+      command_.calls.push_back({child.call, child.origin});
+    command_.calls.back().rows.push_back({child.number, next, child.resumes});
+    return std::nullopt;
+  }
+  partition::AnnounceChildren take() && { return std::move(command_); }
+
+ private:
+  partition::AnnounceChildren command_;
+  std::map<partition::Children::Tie, Offset> offsets_;
+};
 
 void forget_tokens_and_gone_jobs(const partition::Uniqueness& known, const UniqueRule& rule,
                                  partition::UniqueJobs& jobs) {
@@ -205,19 +237,21 @@ UniqueBatch find_redriven_repeats(const partition::Partition& partition, const O
 }
 
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
-                                          const UniqueRule& rule) {
+                                          const UniqueRule& rule, bool has_children) {
   const RecordBatchView& view = batch.header();
-  const auto ids = ids_in(batch, rule);
+  const auto ids = ids_in(batch, rule, has_children);
   if (!ids) return unexpected(ids.error());
   UniqueBatch unique;
   unique.jobs.at_ms = rule.now_ms;
   const Offset base = partition.log_end_offset();
   std::int32_t stored = 0;
   OffsetsById new_ids, new_tokens;
-  for (const auto& [id, token, has_old_route] : *ids) {
+  NewChildren children;
+  for (const auto& [id, token, has_old_route, call] : *ids) {
     // The token comes first, because the id of its job may be free again.
     auto known = token ? owner_of_token(partition.uniqueness(), *token, rule) : std::nullopt;
     if (!known && token) known = earlier_in_batch(new_tokens, *token);
+    if (call) known = children.find_or_add(partition, *call, base + std::int64_t{stored});
     const bool has_known_token = known.has_value();
     if (!known && id) known = owner_of_id(partition.uniqueness(), *id, rule);
     if (!known && id) known = earlier_in_batch(new_ids, *id);
@@ -245,11 +279,14 @@ Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition,
     }
     ++stored;
   }
-  if (new_ids.empty() && new_tokens.empty() && stored == view.record_count()) return UniqueBatch();
+  unique.children = std::move(children).take();
+  if (new_ids.empty() && new_tokens.empty() && stored == view.record_count())
+    return UniqueBatch{.children = std::move(unique.children)};
   if (auto refusal = make_room(partition.uniqueness(), rule, unique.jobs))
     return unexpected(std::move(*refusal));
   unique.jobs.has_batch = stored > 0;
-  if (stored == view.record_count()) return UniqueBatch{std::move(unique.jobs), {}, 0};
+  if (stored == view.record_count())
+    return UniqueBatch{std::move(unique.jobs), {}, 0, std::move(unique.children)};
   if (view.producer_id() <= kNoProducer) return unique;
   unique.jobs.producer = view.producer_id();
   unique.jobs.epoch = view.producer_epoch();
@@ -260,14 +297,17 @@ Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition,
 
 ProducedRecords records_of_retry(const partition::Partition& partition, const OpenBatch& batch,
                                  const partition::Admission& stored, const UniqueRule& rule) {
-  const auto ids = ids_in(batch, rule);
+  const auto ids = ids_in(batch, rule, true);
   if (!ids) return {{}};  // it is not the batch that was sent before
   ProducedRecords records;
   Offset next = stored.base_offset;
-  for (const auto& [id, token, has_old_route] : *ids) {
-    if (const auto first = token ? known_token(partition.uniqueness(), *token) : std::nullopt) {
-      records.push_back({first->offset.value, false});
-      if (first->offset == next && next <= stored.last_offset) ++next;
+  for (const auto& [id, token, has_old_route, call] : *ids) {
+    auto first = call ? partition.offset_of_child(call->call, call->number) : std::nullopt;
+    if (const auto job = token ? known_token(partition.uniqueness(), *token) : std::nullopt)
+      first = job->offset;
+    if (first) {
+      records.push_back({first->value, false});
+      if (*first == next && next <= stored.last_offset) ++next;
       continue;
     }
     const auto known = id ? known_job(partition.uniqueness(), *id) : std::nullopt;

@@ -49,10 +49,15 @@ struct UniqueBatch {
   // Empty if all are stored. A known token gets its first answer, so its record is left out without being a repeat.
   ProducedRecords records = {};
   std::uint32_t known_tokens = 0;
+  // These are the new children. A known one counts as a known token.
+  partition::AnnounceChildren children = {};
+
+  // Whether `jobs` must be proposed.
+  bool has_ids() const { return !jobs.ids.empty() || !jobs.more.tokens.empty() || !records.empty(); }
 };
-// `batch` is admitted, and would stand at the end of the partition's log.
+// `batch` is admitted, and would stand at the end of the partition's log. `has_children`: check_children() has passed it.
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
-                                          const UniqueRule& rule);
+                                          const UniqueRule& rule, bool has_children = false);
 // The same for a moved batch, which cannot be refused. Only jobs that a redrive brings to the workers of `queue` count.
 // Requires redrive_takes_ids().
 UniqueBatch find_redriven_repeats(const partition::Partition& partition, const OpenBatch& batch,

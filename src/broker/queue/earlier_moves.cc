@@ -22,6 +22,10 @@ share::OffsetSet unmoved_records(const partition::Partition& state, const Awaite
     if (moves.has_results)
       for (const Offset first : window->results()) records.insert(first, window->ranges().at(first).last);
   }
+  // An open child moves nowhere before its parent has answered, and counts as unfinished until then.
+  if (moves.group == state.children().group())
+    for (const auto& [parents, jobs] : state.children().due())
+      for (const Offset job : jobs) records.erase(job, job);
   for (const partition::MovePlan& plan : state.moves().plans())
     if (plan.group == moves.group && (moves.has_results || !plan.has_results()))
       for (const share::Part& part : plan.letters) records.insert(part.first, part.last);

@@ -86,6 +86,7 @@ class PartitionHost final : public PartitionContext {
   partition::TryLog& tries_to_shrink() { return rare_.edit().tries; }
   share::JobNotes& notes_to_shrink() { return partition_.notes_to_shrink(); }
   void keep_verdicts(std::size_t ranges) { partition_.keep_verdicts(ranges); }
+  partition::ClosedCalls take_closed_calls() { return partition_.take_closed_calls(); }
   // Those who wait for this partition look at it again.
   void wake() { reader_.wake(); }
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
@@ -197,7 +198,8 @@ class PartitionHost final : public PartitionContext {
   void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
   Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
                    const partition::UniqueJobs* jobs = nullptr,
-                   const partition::JoinJobBatches* joins = nullptr);
+                   const partition::JoinJobBatches* joins = nullptr,
+                   const partition::AnnounceChildren* children = nullptr);
   // partition_intake.cc
   intake::Arrival arrival(intake::Origin origin) const;
   intake::Budget unpacking_budget() const;

@@ -159,14 +159,17 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
 
 PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partition::Admission& admission,
                                                ProduceDone& done, const partition::UniqueJobs* jobs,
-                                               const partition::JoinJobBatches* joins) {
+                                               const partition::JoinJobBatches* joins,
+                                               const partition::AnnounceChildren* children) {
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return Progress::kNoRoom;
   partition_.stamp(batch.writable(), admission);
   correct_largest_timestamp(batch, admission.max_timestamp);
   // The announcements stand right before their batch, and that of the ids comes last.
-  std::array<multiraft::Proposal, 3> all;
+  std::array<multiraft::Proposal, 4> all;
   std::size_t count = 0;
+  if (children != nullptr)
+    all.at(count++) = {.kind = EntryKind::kCommand, .payload = partition::encode(*children)};
   if (joins != nullptr) all.at(count++) = {.kind = EntryKind::kCommand, .payload = partition::encode(*joins)};
   if (jobs != nullptr) all.at(count++) = {.kind = EntryKind::kCommand, .payload = partition::encode(*jobs)};
   all.at(count++) = {.kind = EntryKind::kData,
@@ -188,6 +191,7 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
     rare->plain_from = share::kOffsetMax;
   partition_.appended(*view, admission.base_offset, term, jobs);
   if (joins != nullptr) partition_.appended(*joins);
+  if (children != nullptr) partition_.appended(*children);
   const Index of_batch = *index + (proposals.size() - 1);
   pending_.push_back({of_batch, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),
                       std::move(done)});

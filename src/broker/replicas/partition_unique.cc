@@ -36,9 +36,12 @@ PartitionHost::Progress PartitionHost::propose_unique(intake::Accepted& accepted
   shard_.metrics().share.repeats += static_cast<std::uint64_t>(repeats);
   shard_.metrics().share.repeated_adds += unique.known_tokens;
   if (partition::is_until(unique.jobs.more.rule)) unique.jobs.more.group = name_.topic;
+  const bool has_ids = unique.has_ids();
   done = with_records_answered(std::move(unique.records), std::move(done));
-  if (!unique.jobs.has_batch) return answer_behind(unique.jobs, accepted.batch, deadline_us, std::move(done));
-  return propose(accepted.batch, accepted.admission, done, &unique.jobs, accepted.joins());
+  if (has_ids && !unique.jobs.has_batch)
+    return answer_behind(unique.jobs, accepted.batch, deadline_us, std::move(done));
+  return propose(accepted.batch, accepted.admission, done, has_ids ? &unique.jobs : nullptr, accepted.joins(),
+                 unique.children.calls.empty() ? nullptr : &unique.children);
 }
 
 // The first attempt may have left no record to wait for.

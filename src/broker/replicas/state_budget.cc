@@ -40,7 +40,8 @@ StateBytes StateBytes::of(const partition::Partition& partition) {
   const partition::Uniqueness& ids = partition.uniqueness();
   StateBytes bytes{
       .charged = (ids.applied.size() + ids.tokens.size()) * kTimedId + ids.until.size() * kUntilId +
-                 partition.moves().waiting().size() * kDelayed + partition.batches().bytes(),
+                 partition.moves().waiting().size() * kDelayed + partition.batches().bytes() +
+                 partition.children().bytes() + partition.calls().bytes(),
       .other = partition.producers().size() * kProducer + partition.transactions().fates_bytes() +
                partition.tier().rows().size() * sizeof(partition::ObjectRow)};
   for (const auto& [group, window] : partition.share_groups().windows())

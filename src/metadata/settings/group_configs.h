@@ -48,6 +48,8 @@ struct GroupSettings {
   bool is_ordered = false;  // by key
   bool is_paused = false;
   JobLimits limits = {};
+  // The leader sets this for a queue's own group, in a partition with open children.
+  bool has_children = false;
   friend bool operator==(const GroupSettings&, const GroupSettings&) = default;
 };
 

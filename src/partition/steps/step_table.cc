@@ -1,6 +1,7 @@
 #include "partition/steps/step_table.h"
 
 #include "base/fields.h"
+#include "model/child_jobs.h"
 #include "share/fields.h"
 #include "share/recent_verdicts.h"
 
@@ -34,7 +35,8 @@ void put_step(std::vector<StepPlace>& places, const JobStep& step, Index entry) 
   else if (place->state != StepState::kOpen && place->kind != StepKind::kCursor)
     return;
   place->entry = entry;
-  place->value_bytes = static_cast<std::uint32_t>(step.value.size());
+  place->value_bytes = static_cast<std::uint32_t>(
+      step.kind == StepKind::kCall ? counted_bytes_of_call(step.value.bytes()) : step.value.size());
   place->kind = step.kind;
   place->state = step.state;
   place->is_awaited = place->is_awaited && is_wait(step.kind);

@@ -25,6 +25,7 @@ struct StepPlace {
   // This entry is a SaveSteps with the step.
   Index entry;
   StepKey key = 0;
+  // So many bytes count against the job's limit.
   std::uint32_t value_bytes = 0;
   // The job lies so far behind the first offset of its block.
   std::uint8_t in_block = 0;

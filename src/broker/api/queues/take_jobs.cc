@@ -78,6 +78,7 @@ TakeJobsResponse answer_to_take(ShardContext& shard, const TakeJobsRequest& requ
     if (place.error != ErrorCode::kNone) continue;  // what was acquired is not committed
     ready_batches(shard, place);
     lock_ms = std::min(lock_ms.value_or(INT32_MAX), place.answer.lock_ms);
+    response.keeps_results |= place.answer.has_children;
     response.tries = place.answer.tries;
     response.has_priorities = place.answer.has_priorities;
     response.grants_own_tries = place.answer.grants_own_tries;
@@ -125,7 +126,7 @@ struct TakeUnderWay {
     for (const auto& result : results) shard.count_error(result.error_code);
     response.results = std::move(results);
     const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
-    response.keeps_results =
+    response.keeps_results |=
         topic != nullptr && topic->name == request.group_id && metadata::results_ms_of(topic->configs) > 0;
     respond(response);
   }

@@ -97,6 +97,10 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   std::optional<Target> free_partition_of(const metadata::Topic& topic) const;
   void create_target(const std::string& topic, bool is_for_results);
   bool has_move(std::string_view group) const;  // other than of results
+  // Calls visit(first, last, range) for the records of these ranges, until it returns false. It passes over the open children.
+  using VisitEnded = std::function<bool(Offset, Offset, const share::Window::Range&)>;
+  void visit_movable(const std::string& group, const std::set<Offset>& ranges, const VisitEnded& visit) const;
+  bool has_movable(const std::string& group, const std::set<Offset>& ranges) const;
   bool has_move_to(LogId target) const;
   bool has_room_for_letters() const;
   bool is_deleted(LogId partition) const;

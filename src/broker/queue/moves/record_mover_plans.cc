@@ -31,6 +31,12 @@ bool needs_copied_letters(const metadata::Configs& configs, const BrokerOptions&
          topic_config_value(configs, metadata::kTakesDeadLetters) == "true";
 }
 
+// It returns `offset` itself if that lies outside of the window.
+Offset start_of_range(const share::Window& window, Offset offset) {
+  const auto range = window.find(offset);
+  return range == window.ranges().end() ? offset : range->first;
+}
+
 // The time from which a delay counts. None while the wall clock has made a large step: either time may be wrong.
 std::optional<std::int64_t> arrival_time(ShardContext& shard) {
   constexpr std::int64_t kToleranceMs = 1'000;
@@ -163,7 +169,8 @@ void RecordMover::begin_dead_letters() {
   auto at = groups.windows().upper_bound(last_group_);
   for (std::size_t left = groups.windows().size(); left > 0 && has_room_for_letters(); --left, ++at) {
     if (at == groups.windows().end()) at = groups.windows().begin();
-    if (!at->second.archiving().empty() && !has_move(at->first)) begin_dead_letters(at->first, at->second);
+    if (!has_move(at->first) && has_movable(at->first, at->second.archiving()))
+      begin_dead_letters(at->first, at->second);
   }
 }
 
@@ -181,14 +188,13 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
   move.plan.group = last_group_ = group;
   move.plan.copies_records = letters_copy_records(shard_, host_, settings_of(group));
   std::int64_t left = kLettersAtOnce;
-  for (const Offset first : window.archiving()) {
-    const share::Window::Range& range = window.ranges().at(first);
-    const Offset last = std::min(range.last, first + left - 1);
+  visit_movable(group, window.archiving(), [&](Offset first, Offset last, const share::Window::Range& range) {
+    last = std::min(last, first + left - 1);
     move.plan.letters.push_back(
         {first, last, range.state, range.deliveries, range.cause, 0, std::string(range.reason())});
     left -= last - first + 1;
-    if (left == 0) break;
-  }
+    return left > 0;
+  });
   // The sizes of the records show only when they are read. The plan then names those that fit.
   move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(), target->batch_bytes_max,
                        host_.partition().moves().has_arrivals(), &host_.tries().histories());
@@ -258,6 +264,37 @@ void RecordMover::create_target(const std::string& topic, bool is_for_results) {
 bool RecordMover::has_move(std::string_view group) const {
   return std::ranges::any_of(
       moves_, [&](const Move& move) { return move.plan.group == group && !move.plan.has_results(); });
+}
+
+void RecordMover::visit_movable(const std::string& group, const std::set<Offset>& ranges,
+                                const VisitEnded& visit) const {
+  const share::Window& window = *host_.partition().share_groups().find(group);
+  const partition::Children& children = host_.partition().children();
+  const share::OffsetSet none;
+  const share::OffsetSet& open = group == children.group() ? children.open_offsets() : none;
+  for (auto first = ranges.begin(); first != ranges.end();) {
+    const share::Window::Range& range = window.ranges().at(*first);
+    Offset at = *first;
+    while (at <= range.last) {
+      const auto run = open.next(at);
+      if ((!run || run->first > at) &&
+          !visit(at, run ? std::min(range.last, run->first - 1) : range.last, range))
+        return;
+      at = run && run->first <= range.last ? run->last + 1 : range.last + 1;
+    }
+    // A run of children may cover many ranges.
+    const auto next = std::next(first);
+    first = next == ranges.end() || *next >= at ? next : ranges.lower_bound(start_of_range(window, at));
+  }
+}
+
+bool RecordMover::has_movable(const std::string& group, const std::set<Offset>& ranges) const {
+  bool is_found = false;
+  visit_movable(group, ranges, [&](Offset, Offset, const share::Window::Range&) {
+    is_found = true;
+    return false;
+  });
+  return is_found;
 }
 
 bool RecordMover::has_move_to(LogId target) const {

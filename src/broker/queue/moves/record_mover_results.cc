@@ -13,29 +13,13 @@ namespace {
 constexpr std::size_t kResultRecordBytesMin = 64;  // beside its text
 constexpr std::int64_t kGatherResultsMs = 20;
 
-// The first results, until they have about so many bytes.
-std::vector<share::Part> first_results(const share::Window& window, std::size_t bytes_max) {
-  std::vector<share::Part> parts;
-  std::size_t bytes = 0;
-  for (auto first = window.results().begin(); first != window.results().end() && bytes <= bytes_max;
-       ++first) {
-    const share::Window::Range& range = window.ranges().at(*first);
-    const std::size_t each = range.reason().size() + kResultRecordBytesMin;
-    const Offset last = std::min(range.last, *first + static_cast<std::int64_t>((bytes_max - bytes) / each));
-    parts.push_back(
-        {*first, last, range.state, range.deliveries, range.cause, 0, std::string(range.reason())});
-    bytes += static_cast<std::size_t>(last - *first + 1) * each;
-  }
-  return parts;
-}
-
 }  // namespace
 
 void RecordMover::begin_results() {
   const share::Window* window = host_.partition().share_groups().find(host_.name().topic);
   const auto moves_results = [](const Move& move) { return move.plan.has_results(); };
   if (window == nullptr || window->results().empty() || !has_room_for_letters() ||
-      std::ranges::any_of(moves_, moves_results))
+      std::ranges::any_of(moves_, moves_results) || !has_movable(host_.name().topic, window->results()))
     return;
   // A move costs three commits, and a look-up does not wait for it. The next job of an ordered key does.
   const auto& rules = host_.queue_settings().rules;
@@ -49,7 +33,17 @@ void RecordMover::begin_results() {
   move.plan.target = target->partition;
   move.plan.group = host_.name().topic;
   move.plan.copies_records = true;  // only a job's record has its id
-  move.plan.letters = first_results(*window, target->batch_bytes_max);
+  // The plan gets the first results, until they have about the size of a batch.
+  std::size_t bytes = 0;
+  visit_movable(
+      move.plan.group, window->results(), [&](Offset first, Offset last, const share::Window::Range& range) {
+        const std::size_t each = range.reason().size() + kResultRecordBytesMin;
+        last = std::min(last, first + static_cast<std::int64_t>((target->batch_bytes_max - bytes) / each));
+        move.plan.letters.push_back(
+            {first, last, range.state, range.deliveries, range.cause, 0, std::string(range.reason())});
+        bytes += static_cast<std::size_t>(last - first + 1) * each;
+        return bytes <= target->batch_bytes_max;
+      });
   move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(), target->batch_bytes_max,
                        false);
 }

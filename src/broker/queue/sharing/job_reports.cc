@@ -41,7 +41,7 @@ share::Settings JobReports::dated(const std::string& group, share::Settings sett
 }
 
 bool JobReports::admit(const std::string& group, const share::Verdicts& verdicts, share::Settings& settings) {
-  if (settings.accepted_ms == 0) return true;
+  if (settings.accepted_ms == 0 && settings.children == nullptr) return true;
   std::size_t bytes = 0;
   for (const share::Verdicts::Record& record : verdicts.records) bytes += record.result.size();
   const share::Window* window = log_.window(group);

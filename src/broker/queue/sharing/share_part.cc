@@ -5,6 +5,7 @@
 #include "broker/shard/shard_context.h"
 #include "metadata/levels.h"
 
+#include <algorithm>
 #include <limits>
 
 namespace kontiki::broker {
@@ -16,6 +17,7 @@ std::int64_t SharePart::now_ms() const {
 metadata::GroupSettings SharePart::settings_of(const std::string& group) const {
   metadata::GroupSettings settings =
       in_topic(group_settings(shard_.cluster(), group, shard_.options()), host_.queue_settings());
+  settings.has_children = has_children(group);
   if (awaits_results(group)) settings.is_paused = true;
   if (log_.has_waiting_deletion()) settings.is_paused = true;
   if (!host_.is_copy()) return settings;
@@ -43,7 +45,9 @@ share::Settings SharePart::rules_of(const metadata::GroupSettings& settings) {
           .backoff_max_ms = settings.backoff_max_ms,
           .backoff_doubles = settings.backoff_doubles,
           .backoff_reaches_max = is_queue,
-          .own_tries = !log_.own_tries().is_empty() && grants_own_tries() ? &log_.own_tries() : nullptr};
+          .own_tries = !log_.own_tries().is_empty() && grants_own_tries() ? &log_.own_tries() : nullptr,
+          .children = settings.has_children ? &host_.partition().children().open_offsets() : nullptr,
+          .children_ms = settings.has_children ? std::max<std::int64_t>(shard_.dating_ms(), 1) : 0};
 }
 
 bool SharePart::grants_own_tries() const {
@@ -55,13 +59,18 @@ bool SharePart::keeps_results(const std::string& group) const {
   return host_.queue_settings().keeps_results() && group == host_.name().topic;
 }
 
+bool SharePart::has_children(const std::string& group) const {
+  const partition::Children& children = host_.partition().children();
+  return !children.open().empty() && group == children.group();
+}
+
 bool SharePart::is_early_take(const std::string& group, const Taker& taker) const {
   return keeps_results(group) && taker.expects_no_results;
 }
 
 bool SharePart::awaits_results(const std::string& group) const {
   constexpr std::size_t kPausingBytes = 4u << 20;
-  const share::Window* window = keeps_results(group) ? log_.window(group) : nullptr;
+  const share::Window* window = keeps_results(group) || has_children(group) ? log_.window(group) : nullptr;
   return window != nullptr && window->result_bytes() >= kPausingBytes;
 }
 

@@ -23,6 +23,8 @@ class SharePart {
   share::Settings rules_of(const metadata::GroupSettings& settings);
   bool grants_own_tries() const;  // by the header kontiki-tries
   bool keeps_results(const std::string& group) const;
+  // The parents of some of the group's jobs need their ends.
+  bool has_children(const std::string& group) const;
   // Whether the group keeps results, and the take expected none.
   bool is_early_take(const std::string& group, const Taker& taker) const;
   bool awaits_results(

@@ -52,6 +52,8 @@ struct ShareAnswer {
   std::int32_t tries = 0;  // this and the next two are the rules under which they were acquired
   bool has_priorities = false;
   bool grants_own_tries = false;
+  // The partition has children, whose parents need their results.
+  bool has_children = false;
   // See share::suspects_among().
   std::optional<std::vector<std::int64_t>> suspects = {};
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
