@@ -45,6 +45,7 @@ class Worker:
         unknown_name_wait: For so many seconds, the jobs of a name without a handler wait for another worker, and then
             they fail. By default they wait without a limit in a queue, and for 900 seconds in a subscription.
         prefetch: The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try.
+            By default it holds about 20 ms of quick jobs, and no slow ones. 0 turns that off.
         burst: The worker stops once it has no job, and none has come for 2 seconds, or for 4 while followers wait.
     """
 
@@ -64,7 +65,7 @@ class Worker:
         signals: bool = True,
         unknown_name_wait: Duration | None = None,
         burst: bool = False,
-        prefetch: int = 0,
+        prefetch: int | None = None,
     ) -> None:
         if on_error is not None and (not callable(on_error) or inspect.iscoroutinefunction(on_error)):
             raise TypeError("on_error must be a function that is not async.")
@@ -81,7 +82,7 @@ class Worker:
         wait = (default_wait(self._routes.group is not None) if unknown_name_wait is None
                 else _checks.seconds("unknown_name_wait", unknown_name_wait))
         self._options = Options(processes or _checks.count("concurrency", concurrency), wait, children, burst,
-                                _checks.count("prefetch", prefetch, least=0))
+                                None if prefetch is None else _checks.count("prefetch", prefetch, least=0))
         self._journal = Journal(name, on_error)
         self._handlers = Handlers(client._extensions)
         self._stop = Stop(_checks.seconds("grace", grace))

@@ -39,7 +39,10 @@ export interface WorkerOptions {
     unknownNameWaitMs?: number;
     /** The worker stops once it has no job, and none has come for 2 seconds, or for 4 while followers wait. Default: false. */
     burst?: boolean;
-    /** The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try. Default: 0. */
+    /**
+     * The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try.
+     * By default it holds about 20 ms of quick jobs, and no slow ones. 0 turns that off.
+     */
     prefetch?: number;
 }
 
@@ -88,7 +91,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             "prefetch",
         ]);
         const { concurrency = 1, graceMs = GRACE_MS, onError, logger = STDERR } = options;
-        const { signals = true, unknownNameWaitMs, burst = false, prefetch = 0 } = options;
+        const { signals = true, unknownNameWaitMs, burst = false, prefetch } = options;
         if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");
         if (typeof signals !== "boolean") throw new TypeError("signals must be true or false.");
         if (typeof burst !== "boolean") throw new TypeError("burst must be true or false.");
@@ -97,7 +100,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             name: checkName(options.name),
             ...sourcesOf([queues].flat(), settings.prefix ?? ""),
             concurrency: checkCount("concurrency", concurrency),
-            prefetch: checkCount("prefetch", prefetch, 0),
+            prefetch: prefetch === undefined ? undefined : checkCount("prefetch", prefetch, 0),
             graceMs: checkMs("graceMs", graceMs),
             signals,
             burst,

@@ -11,19 +11,20 @@ from .._job import abort
 from .._time import between, clock
 from .children import Children, ProcessOptions
 from .expiry import has_expired
-from .handlers import Handlers
+from .handlers import Handler, Handlers
 from .journal import Journal
 from .lease import Lease
 from .loop import Loop, Pool
-from .prefetch import ChosenPrefetch, Prefetch
+from .prefetch import prefetch_of
 from .process_workers import WORKERS
 from .renewer import Renewer
 from .reporter import Reporter
-from .routes import BATCH_MAX, Reply, Routes
+from .routes import TAKE_WAIT_MS, Reply, Routes
 from .runner import Outcome, Runner, Threads
 from .settler import TIMEOUT_SECONDS_FIRST, TIMEOUT_SECONDS_MAX, Settler
 from .stop import Stop
 from .suspects import Suspects
+from .taker import SINGLE_TAKE, Taker
 from .unknown_names import UnknownNames
 from .verdict import GIVE_BACK, KEEP_PLACE, Verdict
 from .watchdog import Watchdog
@@ -44,7 +45,7 @@ class Options:
     unknown_name_wait: float
     processes: ProcessOptions | None
     burst: bool
-    prefetch: int
+    prefetch: int | None
     upkeep: Callable[[], None] | None = None  # runs on a thread, after each later reading of the rules
 
 
@@ -72,14 +73,12 @@ class Dispatcher:
         self._suspects = Suspects()
         self._unknown_names = UnknownNames(self._reporter, options.unknown_name_wait)
         self._watchdog = Watchdog(handlers, self._runner, self._reporter, stop)
-        self._prefetch = Prefetch()
-        if options.prefetch:
-            self._prefetch = ChosenPrefetch(options.prefetch, lambda: options.concurrency)
-
+        self._prefetch = prefetch_of(options.prefetch)
         self._leases: set[Lease] = set()
+        self._taker = Taker(self._leases, self._prefetch, journal, can_carry=len(routes.names) == 1)
+
         self._waiting: list[Lease] = []  # those that are not running, decided or prefetched
         self._running = 0
-        self._reserved = 0  # slots for the take that is under way
         self._take_at = math.inf  # until the queues are checked
         self._check_at = -math.inf
         self._check_timeout = TIMEOUT_SECONDS_FIRST
@@ -107,17 +106,12 @@ class Dispatcher:
             raise self._failure
 
     @property
-    def _free(self) -> int:
-        """Negative if a limit has fallen, or if a request has taken jobs although its verdicts have failed."""
-        return self._options.concurrency + self._prefetch.room - len(self._leases) - self._reserved
-
-    @property
     def jobs_at_risk(self) -> int:
         """Other threads read it, so new leases are added before the count that they replace falls.
 
         Only `copy` reads a set in one step. In free-threaded Python, `tuple` fails if the set changes meanwhile.
         """
-        return self._reserved + sum(not lease.is_stuck for lease in self._leases.copy())
+        return self._taker.reserved + sum(not lease.is_stuck for lease in self._leases.copy())
 
     @property
     def busy_since(self) -> float:
@@ -138,12 +132,8 @@ class Dispatcher:
 
     @property
     def _shares_process(self) -> bool:
-        holds_several = self._options.concurrency + self._options.prefetch > 1
+        holds_several = self._options.concurrency > 1 or self._options.prefetch != 0
         return (self.runs_handlers and holds_several) or WORKERS.can_crash_each_other
-
-    @property
-    def _may_refill(self) -> bool:
-        return not (self._stop.has_begun or self._free < 0 or WORKERS.is_draining)
 
     def _work(self) -> None:
         tick_at = clock()
@@ -155,32 +145,34 @@ class Dispatcher:
             tick_at = self._turn(tick_at)
 
     def _is_busy(self) -> bool:
-        return self._reserved > 0 or self._reporter.is_busy or any(not lease.is_settled for lease in self._leases)
+        return bool(self._taker.ask) or self._reporter.is_busy or any(not lease.is_settled for lease in self._leases)
 
     def _turn(self, tick_at: float) -> float:
         """Returns the time of the next tick."""
-        self._loop.turn(tick_at - clock())
+        self._loop.turn(min(tick_at, self._prefetch.due_at) - clock())
         now = clock()
+        for lease in self._prefetch.pop_late(now):
+            self._give_back(lease)
         self._waiting[:0] = self._prefetch.pop(self._options.concurrency - self._running)
         if self._stop.has_begun:
             self._waiting += self._prefetch.pop_all()
         if self._waiting:
             self._waiting = [lease for lease in self._waiting if not self._admit(lease, now)]
+        if self._taker.ask is None and not self._stop.has_begun:
+            self._take(now)
         if now >= tick_at:
             self._renewer.tick(self._leases, now)
             self._watch_handlers(now)
             self._suspects.tick(WORKERS.busy_since, now)
-            for lease in self._prefetch.tick(self._options.concurrency, now):
-                self._settler.add(lease, KEEP_PLACE)
-            self._settler.tick(may_take=self._may_refill)
+            for lease in self._prefetch.pop_lost():
+                self._give_back(lease)
+            self._settler.tick()
             if now >= self._check_at:
                 self._check_at = math.inf
                 self._requests.spawn(partial(self._routes.check_queues, self._check_timeout), self._on_checked)
             tick_at = now + TICK_SECONDS * between(0.5, 1.5)
-        if not self._prefetch.is_well_filled:
-            self._settler.flush(may_take=self._may_refill)
-        if self._free > 0 and not self._reserved and now >= self._take_at and not self._stop.has_begun:
-            self._take()
+        if self._stop.has_begun or not self._taker.collects_verdicts:
+            self._settler.flush()
         return tick_at
 
     def _fail(self, error: KontikiError) -> None:
@@ -212,20 +204,31 @@ class Dispatcher:
     def _on_upkeep_done(self, _: None) -> None:
         self._check_at = clock() + CHECK_SECONDS
 
-    def _take(self) -> None:
+    def _take(self, now: float) -> None:
+        """Sends a take if one is due. It carries the new verdicts."""
+        carried = self._settler.portable() if self._taker.can_carry and not WORKERS.is_draining else []
+        if not carried and now < self._take_at:
+            return
+        ask = self._taker.plan(self._options.concurrency, carried, now, is_slow=self._settler.is_slow)
+        if ask is None:
+            return
         with WORKERS.deciding:
-            if WORKERS.is_draining and (not self.is_draining or WORKERS.jobs_at_risk):
-                return
-            self._reserved = 1 if self.is_draining else min(self._free, BATCH_MAX)
-            self._suspects.on_take(clock())
-        # A job that ends during the take may have added another one.
-        ends_burst = self._options.burst and not self._leases
-        take = self._routes.take_last if ends_burst else self._routes.take
-        self._requests.spawn(partial(take, self._reserved), partial(self._on_taken, ends_burst))
+            if WORKERS.is_draining:
+                if not self.is_draining or WORKERS.jobs_at_risk or not ask.slots:
+                    return
+                ask = SINGLE_TAKE
+            self._taker.on_sent(ask)
+            self._suspects.on_take(now)
+        if carried:
+            self._settler.send_with_take(carried, ask, self._hold)
+        else:
+            # A job that ends during the take may have added another one.
+            ends_burst = self._options.burst and not self._leases and ask.wait_ms == TAKE_WAIT_MS
+            take = self._routes.take_last if ends_burst else self._routes.take
+            self._requests.spawn(partial(take, ask), partial(self._on_taken, ends_burst))
 
     def _on_taken(self, ends_burst: bool, reply: Reply) -> None:
-        self._hold(reply.taken)
-        self._reserved = 0
+        self._hold(reply)
         if reply.error is None:
             self._routes.backoff.reset()
             if not self.jobs_at_risk:
@@ -237,15 +240,20 @@ class Dispatcher:
         else:
             self._take_at = self._repeat_at(reply.error)
 
-    def _hold(self, taken: list[Lease]) -> None:
-        self._leases.update(taken)
-        self._waiting += taken
+    def _hold(self, reply: Reply) -> None:
+        self._leases.update(reply.taken)
+        self._waiting += reply.taken
+        self._taker.on_reply(reply)
+
+    def _give_back(self, lease: Lease) -> None:
+        self._prefetch.on_given_back(lease, clock())
+        self._settler.add(lease, KEEP_PLACE)
 
     def _admit(self, lease: Lease, now: float) -> bool:
         """Starts the job, holds it for a slot, or gives it a verdict. Returns False if it must wait."""
         assert not lease.is_running and not lease.is_decided
         step: Literal["start", "wait"] | Verdict = "start"
-        if self._stop.has_begun or lease.is_lost:
+        if self._stop.has_begun or lease.is_lost or self._prefetch.is_late(lease, now):
             step = KEEP_PLACE
         elif lease.is_prefetched and has_expired(lease.message):
             # The broker ends the job by its own clock. If it disagrees, a take for a free slot brings the job again.
@@ -255,8 +263,7 @@ class Dispatcher:
         elif lease.lock_used(now) > LOCK_USED_MAX:
             step = "wait"
         elif self._running >= self._options.concurrency:
-            if (self._options.processes or self._options.prefetch) and self._prefetch.hold(lease, now):
-                lease.is_prefetched = True
+            if self._prefetch.hold(lease, self._options.concurrency):
                 return True
             step = KEEP_PLACE
         elif lease.is_suspect and self._shares_process:
@@ -264,7 +271,9 @@ class Dispatcher:
             with WORKERS.deciding:
                 step = self._suspects.judge(lease, WORKERS.busy_since, now, is_alone=WORKERS.jobs_at_risk == 1,
                                             has_rival=WORKERS.runs_suspect)
-        if isinstance(step, Verdict):
+        if step is KEEP_PLACE:
+            self._give_back(lease)
+        elif isinstance(step, Verdict):
             self._settler.add(lease, step)
         elif step == "start":
             handler = self._handlers.of(lease.job)
@@ -273,18 +282,26 @@ class Dispatcher:
             if lease.is_last_try and handler.wants_more_tries(lease.job):
                 self._reporter.lacks_tries(lease)
             self._running += 1
-            self._prefetch.on_start()
             lease.is_running = True
             lease.started_at = now
             lease.times_out_at = now + max(handler.timeout, BEGIN_SECONDS_MIN)
-            self._slots.spawn(partial(self._runner.run, handler, lease), partial(self._on_ended, lease))
+            self._slots.spawn(partial(self._run_timed, handler, lease), partial(self._on_ended, lease))
         return step != "wait"
 
-    def _on_ended(self, lease: Lease, outcome: Outcome) -> None:
+    def _run_timed(self, handler: Handler, lease: Lease) -> tuple[Outcome, float]:
+        """Runs on the thread of a slot, and also returns the seconds for which the job has used that slot."""
+        began = clock()
+        return self._runner.run(handler, lease), clock() - began
+
+    def _on_ended(self, lease: Lease, timed: tuple[Outcome, float]) -> None:
+        outcome, seconds = timed
         lease.is_running = lease.is_stuck = False
         self._running -= 1
-        if self._options.processes and outcome.verdict.kind == "accept" and not lease.is_last_try:
-            self._prefetch.on_accepted()
+        self._taker.on_ended()
+        if lease.has_begun:
+            self._prefetch.on_ended(lease, seconds, clock())
+        elif lease.is_prefetched:
+            self._give_back(lease)
         if outcome.fatal is not None:
             self._fail(outcome.fatal)
         if outcome.error is not None and lease.abort_verdict is None:
@@ -293,8 +310,8 @@ class Dispatcher:
         if lease.is_settled:
             self._leases.remove(lease)
 
-    def _on_settled(self, settled: list[Lease], taken: list[Lease]) -> None:
-        self._hold(taken)
+    def _on_settled(self, settled: list[Lease]) -> None:
+        self._prefetch.on_settled(settled)
         for lease in settled:
             lease.is_settled = True
             if not lease.is_running:

@@ -11,7 +11,7 @@ from .verdict import Verdict
 
 @dataclass(eq=False, slots=True)
 class Lease:
-    """Takes one of the worker's slots until the handler has ended and the broker has answered the verdict."""
+    """Lasts until the handler has ended and the broker has answered the verdict."""
 
     job: Job[Any]
     message: dict[str, Any]  # of the take
@@ -22,6 +22,7 @@ class Lease:
     is_renewing: bool = False
     is_lost: bool = False
     is_prefetched: bool = False
+    start_by: float = math.inf  # for a job of the automatic prefetch
 
     is_last_try: bool = False  # of the queue
     is_suspect: bool = False  # see Suspects
@@ -50,7 +51,7 @@ class Lease:
     def begin(self, stop: Stop, timeout: float) -> bool:
         """The handler's thread calls this right before the handler. False means that the job must not start."""
         now = clock()
-        if not stop.has_begun and self.abort_verdict is None and self.lock_used(now) < 1:
+        if not stop.has_begun and self.abort_verdict is None and self.lock_used(now) < 1 and now < self.start_by:
             self.times_out_at = now + timeout
             self.has_begun = True
         return self.has_begun

@@ -16,12 +16,23 @@ from .verdict import Verdict
 BATCH_MAX = 1000
 ENTRY_BYTES = 200  # a receipt, and the names of its fields
 # A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
-TAKE_WAIT_SECONDS = 2
+TAKE_WAIT_MS = 2000
 LOCK_MS_MIN = 1000  # a queue of SQS can have less, which is too short to renew
 LOCK_MS_USUAL = 30_000
 NO_PROGRESS_SECONDS = 60  # after a refusal; then progress is sent again
 
 Item = TypeVar("Item")
+
+
+class Ask(NamedTuple):
+    slots: int  # any job may come for these
+    prefetch: int = 0  # further jobs, if the leader lets them wait in the worker
+    wait_ms: int = 0
+
+    @property
+    def query(self) -> str:
+        prefetch = f"&prefetch={self.prefetch}" if self.prefetch else ""
+        return f"max={self.slots}{prefetch}&wait={self.wait_ms}ms"
 
 
 class Reply(NamedTuple):
@@ -31,6 +42,7 @@ class Reply(NamedTuple):
     note: KontikiError | None = None  # for the log
     # The jobs of these receipts were cancelled before their acceptance.
     cancelled: Sequence[str] = ()
+    allows_prefetch: bool = False
 
 
 def batches(items: list[Item], text_of: Callable[[Item], str | None]) -> Iterator[list[Item]]:
@@ -81,31 +93,29 @@ class Routes:
         self._take_timeout = min(max(min(locks_ms) / 3000, 5), 30)
         return None
 
-    def take(self, count: int) -> Reply:
+    def take(self, ask: Ask) -> Reply:
         route = f"take?from={self._from}&" if self.group is None else f"{self._from}/{self.group}/take?"
-        path = f"/queues/{route}max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
-        return self._take(path, None, TAKE_WAIT_SECONDS + self._take_timeout, [])
+        return self._take(f"/queues/{route}", ask, None, [])
 
-    def take_last(self, count: int) -> Reply:
+    def take_last(self, ask: Ask) -> Reply:
         """A burst ends if this finds no job. A broker decides a redriven follower within the time of two takes."""
-        reply = self.take(count)
+        reply = self.take(ask)
         if reply.taken or reply.error is not None or self.group is not None:
             return reply
         for name in self.names:
             request = Request("GET", f"/api/queues/{self._prefix}{name}")
             queue, error = self._transport.attempt(request, self._take_timeout)
             if error is not None or queue.get("followers"):
-                return self.take(count)
+                return self.take(ask)
         return reply
 
-    def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]]) -> Reply:
-        """Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue."""
+    def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]], ask: Ask) -> Reply:
+        """It serves only one queue."""
         body: dict[str, list[object]] = defaultdict(list)
         for lease, verdict in verdicts:
             choices = {name: text for name, text in (("reason", verdict.reason), ("wait", verdict.wait)) if text}
             body[verdict.kind].append(_entry(lease, verdict.own_fields | choices))
-        path = f"{self._path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
-        return self._take(path, body, self._take_timeout, [lease for lease, _ in verdicts])
+        return self._take(f"{self._path_of(verdicts[0][0])}/next?", ask, body, [lease for lease, _ in verdicts])
 
     def settle(self, verdicts: Sequence[tuple[Lease, Verdict]], timeout: float) -> Reply:
         """The verdicts are of one queue, and differ only in their own fields."""
@@ -132,8 +142,9 @@ class Routes:
     def _send(self, action: str, leases: list[Lease], body: object, timeout: float) -> Reply:
         return _reply(clock(), self._post(f"{self._path_of(leases[0])}/{action}", body, timeout), leases)
 
-    def _take(self, path: str, body: object, timeout: float, sent: list[Lease]) -> Reply:
-        reply = _reply(clock(), self._post(path + self._taker, body, timeout), sent)
+    def _take(self, route: str, ask: Ask, body: object, sent: list[Lease]) -> Reply:
+        path = f"{route}{ask.query}{self._lock}{self._taker}"
+        reply = _reply(clock(), self._post(path, body, ask.wait_ms / 1000 + self._take_timeout), sent)
         for lease in reply.taken:
             lease.job._members.read = self._read_results
         return reply
@@ -164,4 +175,5 @@ def _reply(sent_at: float, answer: Answer, sent: list[Lease]) -> Reply:
         return Reply(taken, {lease.receipt: error for lease in sent}, error)
     # Each receipt counts by itself, whatever the status.
     refused = dict(zip(fields.get("failed", ()), map(error_in, fields.get("problems", ()))))
-    return Reply(taken, refused, error, cancelled=fields.get("cancelled", ()))
+    return Reply(taken, refused, error, cancelled=fields.get("cancelled", ()),
+                 allows_prefetch=fields.get("allows_prefetch", False))

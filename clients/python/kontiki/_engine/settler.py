@@ -6,14 +6,16 @@ from functools import partial
 from typing import NamedTuple
 
 from .._errors import KontikiError, is_final
+from .._time import clock
 from .._transport import SLOW_LINK_BYTES_PER_SECOND
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
-from .routes import Reply, Routes, batches
+from .routes import Ask, Reply, Routes, batches
 from .verdict import Verdict, without_result
 
 REQUESTS_USUAL = 2
+SLOW_SECONDS = 0.05
 TIMEOUT_SECONDS_FIRST = 2.0
 TIMEOUT_SECONDS_MAX = 16.0  # a broker needs 10 s to say which receipts have no leader
 
@@ -30,18 +32,19 @@ class Entry(NamedTuple):
 
 @dataclass
 class Settler:
-    """Sends a verdict at once. While REQUESTS_USUAL are under way, verdicts collect and share the next request.
+    """A verdict goes with the next take, or alone. While REQUESTS_USUAL go alone, further verdicts share a request.
 
-    Each entry holds one of the worker's slots, which bounds the lists and the requests.
+    Each entry has one of the worker's leases, which bounds the lists and the requests.
     """
 
     pool: Pool
     routes: Routes
     reporter: Reporter
-    on_reply: Callable[[list[Lease], list[Lease]], None]  # gets the settled leases, and the new ones
+    on_settled: Callable[[list[Lease]], None]
     _new: list[Entry] = field(default_factory=list)
     _failed: list[Entry] = field(default_factory=list)
     _requests: int = 0
+    is_slow: bool = False  # the last request with verdicts was slow, or must be repeated
 
     def add(self, lease: Lease, verdict: Verdict) -> None:
         """Only the first verdict of a lease counts."""
@@ -49,24 +52,28 @@ class Settler:
             lease.is_decided = True
             self._new.append(Entry(lease, verdict))
 
-    def flush(self, *, may_take: bool) -> None:
-        """With `may_take`, the request also refills the slots of its verdicts."""
+    def portable(self) -> list[Entry]:
+        """Returns the oldest new verdicts that one take can carry. A stuck job's verdict frees no slot."""
+        if not self._new or any(entry.lease.is_running for entry in self._new):
+            return []
+        return next(batches(self._new, Entry.text))
+
+    def send_with_take(self, entries: list[Entry], ask: Ask, then: Callable[[Reply], None]) -> None:
+        """The entries come from `portable`."""
+        del self._new[:len(entries)]
+        self._send(entries, partial(self.routes.settle_and_take, [(one.lease, one.verdict) for one in entries], ask),
+                   then)
+
+    def flush(self) -> None:
         if self._new and self._requests < REQUESTS_USUAL:
-            self._send_new(may_take)
-
-    def tick(self, *, may_take: bool) -> None:
-        """Repeats failed verdicts, and lets new ones pass the requests that hang."""
-        failed, self._failed = self._failed, []
-        self._send_alone(failed)
-        self._send_new(may_take)
-
-    def _send_new(self, may_take: bool) -> None:
-        entries, self._new = self._new, []
-        if may_take and len(self.routes.names) == 1 and not any(entry.lease.is_running for entry in entries):
-            for batch in batches(entries, Entry.text):
-                self._send(batch, partial(self.routes.settle_and_take, [(one.lease, one.verdict) for one in batch]))
-        else:
+            entries, self._new = self._new, []
             self._send_alone(entries)
+
+    def tick(self) -> None:
+        """Repeats failed verdicts, and lets new ones pass the requests that hang."""
+        failed, new, self._failed, self._new = self._failed, self._new, [], []
+        self._send_alone(failed)
+        self._send_alone(new)
 
     def _send_alone(self, entries: list[Entry]) -> None:
         groups = defaultdict(list)
@@ -78,14 +85,18 @@ class Settler:
             for batch in batches(group, Entry.text):
                 size = sum(len(entry.verdict.result or "") for entry in batch)
                 timeout = max(entry.timeout for entry in batch) + size / SLOW_LINK_BYTES_PER_SECOND
-                self._send(batch, partial(self.routes.settle, [(one.lease, one.verdict) for one in batch], timeout))
+                self._requests += 1
+                self._send(batch, partial(self.routes.settle, [(one.lease, one.verdict) for one in batch], timeout),
+                           self._on_answered_alone)
 
-    def _send(self, entries: list[Entry], request: Callable[[], Reply]) -> None:
-        self._requests += 1
-        self.pool.spawn(request, partial(self._read, entries))
-
-    def _read(self, entries: list[Entry], reply: Reply) -> None:
+    def _on_answered_alone(self, _: Reply) -> None:
         self._requests -= 1
+
+    def _send(self, entries: list[Entry], request: Callable[[], Reply], then: Callable[[Reply], None]) -> None:
+        self.pool.spawn(request, partial(self._read, entries, clock(), then))
+
+    def _read(self, entries: list[Entry], sent_at: float, then: Callable[[Reply], None], reply: Reply) -> None:
+        then(reply)
         settled = []
         for lease, verdict, timeout, _ in entries:
             error = reply.refused.get(lease.receipt)
@@ -102,7 +113,8 @@ class Settler:
             if verdict.kind == "accept" and error is None and lease.receipt not in reply.cancelled:
                 self.reporter.completed(lease)
             settled.append(lease)
-        self.on_reply(settled, reply.taken)
+        self.is_slow = bool(self._failed) or clock() > sent_at + SLOW_SECONDS
+        self.on_settled(settled)
 
     def _without_result(self, lease: Lease, verdict: Verdict, refusal: KontikiError) -> Verdict | None:
         if verdict.result is None:

@@ -59,7 +59,8 @@ def add_flags(parser: argparse.ArgumentParser) -> None:
     slots.add_argument("--processes", type=int, metavar="N",
                        help=f"child processes (default: one for each core, at most {PROCESSES_USUAL_MAX})")
     slots.add_argument("--threads", type=int, metavar="N", help="run so many jobs at once in this process instead")
-    parser.add_argument("--prefetch", type=int, default=0, metavar="N", help="lock so many jobs beyond the slots")
+    parser.add_argument("--prefetch", type=int, metavar="N",
+                        help="lock so many jobs beyond the slots (default: about 20 ms of quick jobs)")
     parser.add_argument("--max-jobs", type=int, metavar="N", help="replace a child after so many jobs")
     parser.add_argument("--max-memory", type=_size, metavar="SIZE",
                         help="replace a child that is larger after a job, such as 500M")

@@ -19,8 +19,10 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     isSuspect?: boolean;
     addedAtMs: number;
     expiresAtMs?: number;
-    /** No handler was free when the job came. */
+    /** The job was not taken for a free handler. */
     isPrefetched?: boolean;
+    /** Set for a job of the automatic prefetch. */
+    startBy?: number;
     headers?: [name: string, value: string][];
     limits?: Limits;
     priority?: Priority;

@@ -1,27 +1,25 @@
-import type { Backoff, Failure } from "../backoff.js";
-import { jittered, nowMs, setImmediate, setTimeout, sleep } from "../clock.js";
-import { isFinal, Unavailable, type KontikiError } from "../errors.js";
+import { jittered, nowMs, setImmediate, setTimeout, sleep, timerMsUntil } from "../clock.js";
+import { Unavailable, type KontikiError } from "../errors.js";
 import type { LockLost } from "../worker-errors.js";
 import { Admission } from "./admission.js";
-import { BATCH_MAX } from "./batches.js";
 import type { Delivery } from "./delivery.js";
 import { Holdings } from "./holdings.js";
 import type { Isolation } from "./isolation.js";
-import type { Lease, Taken } from "./lease.js";
+import type { Lease } from "./lease.js";
 import type { LoopWatch } from "./loop-watch.js";
 import { pack, type Opening, type Plan, type ToDispatcher, type ToRunner } from "./messages.js";
-import { Prefetch } from "./prefetch.js";
+import { prefetchOf, type Prefetch } from "./prefetch.js";
 import { Renewer } from "./renewer.js";
 import { Reporter } from "./reporter.js";
 import type { Routes } from "./routes.js";
 import { Settler, TIMEOUT_MS_FIRST, TIMEOUT_MS_MAX } from "./settler.js";
 import { Slots } from "./slots.js";
+import { Taker } from "./taker.js";
 import { GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
 import { Watchdog } from "./watchdog.js";
 
 // Failed renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
 const TICK_MS = 100;
-const PAUSE_MS_MAX = 30_000; // whatever Retry-After says
 const CLOSING_MS = 4000; // after the grace, for the aborts and the last verdicts
 
 /** Fills a worker's slots, and follows each job from its take to its verdict. No handler can block its thread. */
@@ -29,16 +27,14 @@ export class Dispatcher {
     readonly #plan: Plan;
     readonly #slots = new Slots();
     readonly #prefetch: Prefetch;
+    readonly #taker: Taker;
     readonly #held: Holdings;
     readonly #reporter: Reporter;
     readonly #admission: Admission;
     readonly #renewer: Renewer;
     readonly #watchdog: Watchdog;
     readonly #settler: Settler;
-    readonly #backoff: Backoff;
 
-    #reserved = 0; // for the take that is under way
-    #takeAt = Infinity; // until the queues are checked
     #isStopping = false;
     #graceEndsAt = Infinity;
     #failure?: KontikiError;
@@ -54,18 +50,29 @@ export class Dispatcher {
     ) {
         this.#plan = plan;
         this.#slots.attach(slots);
-        this.#prefetch = new Prefetch(plan);
+        this.#prefetch = prefetchOf(plan);
         this.#held = new Holdings(this.#slots);
         this.#reporter = new Reporter(post);
         this.#admission = new Admission((suspect) => this.#judge(suspect));
         this.#renewer = new Renewer(routes, this.#reporter, this.#onRenewed.bind(this), this.#onLost.bind(this));
         this.#watchdog = new Watchdog(plan, this.#slots, loop, this.#reporter, post);
-        this.#settler = new Settler(routes, this.#reporter, (settled, taken) => this.#onSettled(settled, taken));
-        this.#backoff = routes.transport.newBackoff();
+        this.#settler = new Settler(routes, this.#reporter, (settled) => this.#onSettled(settled));
+        this.#taker = new Taker({
+            plan,
+            routes,
+            held: this.#held,
+            prefetch: this.#prefetch,
+            settler: this.#settler,
+            reporter: this.#reporter,
+            onTaken: (leases) => this.#onTaken(leases),
+            onEmptySingleTake: () => isolation.end(this),
+            onBurstEnded: () => this.#stop(nowMs()),
+            onFailed: (error) => this.#fail(error),
+        });
     }
 
     get jobsAtRisk(): number {
-        return this.#reserved + this.#held.unsettled.filter((lease) => !lease.isStuck(nowMs())).length;
+        return this.#taker.reserved + this.#held.unsettled.filter((lease) => !lease.isStuck(nowMs())).length;
     }
 
     get busySince(): number {
@@ -82,12 +89,11 @@ export class Dispatcher {
             const failure = await this.routes.checkQueues(timeoutMs);
             if (!failure) break;
             if (!(failure.error instanceof Unavailable)) return this.#fail(failure.error);
-            await sleep(this.#pauseMsAfter(failure));
+            await sleep(this.#taker.pauseMsAfter(failure));
             if (this.#isStopping) return;
         }
         this.post({ type: "ready" });
-        this.#backoff.reset();
-        this.#takeAt = 0;
+        this.#taker.open();
         this.#stepSoon();
     }
 
@@ -111,27 +117,19 @@ export class Dispatcher {
         }
     }
 
-    /** Negative after a lowered concurrency, or if a request has taken jobs although some of its verdicts have failed. */
-    get #free(): number {
-        return this.#plan.concurrency + this.#prefetch.room - this.#held.all.size - this.#reserved;
-    }
-
-    /** Whether a request with verdicts may also take jobs. */
-    get #mayRefill(): boolean {
-        return !this.#isStopping && this.#free >= 0 && this.#admission.isEmpty && !this.isolation.isActive;
-    }
-
     #tick(): void {
         if (this.#isDone) return;
         const now = nowMs();
         this.#collectSuccesses(this.#held.bySlot.keys());
+        if (now >= this.#held.dueAt) this.#withdrawLate();
         this.#watchHandlers(now);
         this.isolation.tick(now);
         this.#held.readSlots(now);
         this.#renewer.tick(this.#held.all, now);
-        this.#settler.tick(this.#mayRefill);
+        this.#step();
+        this.#settler.tick();
         this.#stepSoon();
-        setTimeout(() => this.#tick(), Math.round(jittered(TICK_MS, 0.5, 1.5)));
+        setTimeout(() => this.#tick(), timerMsUntil(Math.min(now + jittered(TICK_MS, 0.5, 1.5), this.#held.dueAt)));
     }
 
     /** All events of one turn of the event loop share a step, and so its requests. */
@@ -140,19 +138,37 @@ export class Dispatcher {
         this.#isStepDue = true;
         setImmediate(() => {
             this.#isStepDue = false;
-            this.#releaseAdmitted();
-            this.#settler.flush(this.#mayRefill);
+            this.#step();
             if (this.#isStopping) this.#endIfOver();
-            else if (this.#free > 0 && this.#reserved === 0 && nowMs() >= this.#takeAt) void this.#take();
         });
+    }
+
+    #step(): void {
+        this.#releaseAdmitted();
+        if (!this.#isStopping && this.#admission.isEmpty) {
+            const now = nowMs();
+            if (this.isolation.isActive) this.#taker.takeSingle(now, () => this.isolation.grantsSingleTake(this, now));
+            else this.#taker.take(now);
+        }
+        if (this.#isStopping || !this.#taker.collectsVerdicts) this.#settler.flush();
+    }
+
+    /** All held jobs go back, because a later one must not pass the late one. The Runner may be blocked. */
+    #withdrawLate(): void {
+        const held = this.#held.withdraw(({ delivery }) => delivery.startBy !== undefined);
+        for (const lease of held) this.#giveBack(lease);
+        this.post({ type: "late" });
+    }
+
+    #giveBack(lease: Lease): void {
+        this.#prefetch.onGivenBack?.(lease);
+        this.#settler.add(lease, KEEP_PLACE);
     }
 
     #stop(graceEndsAt: number): void {
         this.#isStopping = true;
         // The Runner may be blocked, so these verdicts do not wait for it.
-        for (const [slot, lease] of this.#held.bySlot) {
-            if (this.#slots.at(slot).withdraw()) this.#settler.add(lease, KEEP_PLACE);
-        }
+        for (const lease of this.#held.withdraw(() => true)) this.#giveBack(lease);
         this.#graceEndsAt = Math.min(this.#graceEndsAt, graceEndsAt);
         this.#stepSoon();
     }
@@ -164,7 +180,7 @@ export class Dispatcher {
 
     #endIfOver(): void {
         const unsettled = this.#held.unsettled.length;
-        if (unsettled + this.#reserved > 0 && nowMs() < this.#graceEndsAt + CLOSING_MS) return;
+        if (unsettled + this.#taker.reserved > 0 && nowMs() < this.#graceEndsAt + CLOSING_MS) return;
         if (unsettled > 0) {
             const message = `No broker has answered the verdicts of ${unsettled} job(s). They may run again.`;
             this.#reporter.report(new Unavailable(message));
@@ -174,36 +190,9 @@ export class Dispatcher {
         this.post({ type: "done", error: this.#failure && pack(this.#failure) });
     }
 
-    async #take(): Promise<void> {
-        if (!this.#admission.isEmpty) return;
-        const isSingle = this.isolation.isActive;
-        this.#reserved = this.isolation.grantTake(this, Math.min(this.#free, BATCH_MAX), nowMs());
-        if (this.#reserved === 0) return;
-        // A job that ends during the take may have added another one.
-        const endsBurst = this.#plan.burst && this.#held.all.size === 0;
-        const { taken, error, retryAfterMs } = await this.routes[endsBurst ? "takeLast" : "take"](this.#reserved);
-        this.#reserved = 0;
-        if (isSingle && taken.length === 0) this.isolation.end(this);
-        if (!error) {
-            this.#backoff.reset();
-            this.#onTaken(taken);
-            if (endsBurst && taken.length === 0) this.#stop(nowMs());
-        } else if (isFinal(error)) {
-            this.#fail(error);
-        } else {
-            this.#takeAt = nowMs() + this.#pauseMsAfter({ error, retryAfterMs });
-        }
-    }
-
-    #pauseMsAfter(failure: Failure): number {
-        this.#reporter.reportRepeated(failure.error);
-        return Math.min(this.#backoff.pauseMsAfter(failure), PAUSE_MS_MAX);
-    }
-
-    #onTaken(taken: Taken[]): void {
+    #onTaken(leases: Lease[]): void {
         const now = nowMs();
-        const leases = taken.map((one) => this.#held.add(one));
-        if (this.#isStopping) for (const lease of leases) this.#settler.add(lease, KEEP_PLACE);
+        if (this.#isStopping) for (const lease of leases) this.#giveBack(lease);
         else this.#handOver(leases.filter((lease) => this.#admission.admit(lease, now)));
         if (!this.#admission.isEmpty) this.#renewer.tick(leases, now);
         this.#stepSoon();
@@ -225,14 +214,9 @@ export class Dispatcher {
     #handOver(leases: Lease[]): void {
         const jobs: [number, Delivery][] = [];
         for (const lease of leases) {
-            const others = this.#held.bySlot.size;
-            lease.delivery.isPrefetched = others >= this.#plan.concurrency;
-            // The concurrency may have been lowered during the take.
-            if (!lease.delivery.isPrefetched || this.#prefetch.admits(lease, others)) {
-                jobs.push([this.#held.place(lease), lease.delivery]);
-            } else {
-                this.#settler.add(lease, KEEP_PLACE);
-            }
+            const isAdmitted = this.#prefetch.admits(lease, this.#held.bySlot.size);
+            if (isAdmitted) jobs.push([this.#held.place(lease), lease.delivery]);
+            else this.#giveBack(lease);
         }
         if (jobs.length > 0) this.post({ type: "start", jobs });
     }
@@ -246,19 +230,25 @@ export class Dispatcher {
     }
 
     #onEnded(slot: number, verdict: Verdict): void {
+        const { quickEndAt } = this.#slots.at(slot);
         const lease = this.#held.vacate(slot);
-        this.#prefetch.onEnded();
+        this.#taker.onEnded();
+        this.#prefetch.onEnded(lease, quickEndAt);
+        if (verdict.keep_place) this.#prefetch.onGivenBack?.(lease);
         this.#settler.add(lease, lease.abortVerdict ?? verdict);
         this.#stepSoon();
     }
 
-    #onSettled(settled: Lease[], taken: Taken[]): void {
-        for (const lease of settled) this.#held.settle(lease);
+    #onSettled(settled: Lease[]): void {
+        for (const lease of settled) {
+            this.#held.settle(lease);
+            this.#prefetch.onSettled?.(lease);
+        }
         if (this.#plan.tellsCompleted) {
             const deliveries = settled.filter((lease) => lease.isAccepted).map((lease) => lease.delivery);
             if (deliveries.length > 0) this.post({ type: "completed", deliveries });
         }
-        this.#onTaken(taken);
+        this.#stepSoon();
     }
 
     #onRenewed(lease: Lease): void {

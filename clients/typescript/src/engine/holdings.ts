@@ -29,6 +29,21 @@ export class Holdings {
         return running.reduce((oldest, lease) => Math.min(oldest, lease.startedAt), Infinity);
     }
 
+    /** The time by which the oldest job of the automatic prefetch must start. */
+    get dueAt(): number {
+        let dueAt = Infinity;
+        for (const [slot, { delivery }] of this.bySlot) {
+            if (this.slots.at(slot).isWaiting) dueAt = Math.min(dueAt, delivery.startBy ?? Infinity);
+        }
+        return dueAt;
+    }
+
+    /** Prevents the start of the chosen jobs, oldest first, and gives those that had not started. */
+    withdraw(isChosen: (lease: Lease) => boolean): Lease[] {
+        const chosen = [...this.bySlot].filter(([, lease]) => isChosen(lease));
+        return chosen.filter(([slot]) => this.slots.at(slot).withdraw()).map(([, lease]) => lease);
+    }
+
     readSlots(now: number): void {
         for (const [index, lease] of this.bySlot) {
             const slot = this.slots.at(index);

@@ -85,15 +85,14 @@ export class Isolation {
         }
     }
 
-    /** The number of jobs that a worker with free slots may take now. It must then send that take. */
-    grantTake(member: Member, free: number, now: number): number {
-        if (!this.isActive) return free;
+    /** Whether a worker with a free slot may take one job during a drain. It must then send that take. */
+    grantsSingleTake(member: Member, now: number): boolean {
         const left = this.#singleTakes.get(member);
-        if (left === undefined || this.#jobsAtRisk() > 0) return 0;
+        if (left === undefined || this.#jobsAtRisk() > 0) return false;
         this.#drain.beganAt = now; // the take may bring another job, which must end first
         if (left > 1) this.#singleTakes.set(member, left - 1);
         else this.end(member);
-        return 1;
+        return true;
     }
 
     /** For a worker that has ended, or whose single take has found no job. */

@@ -15,7 +15,7 @@ export function isFresh({ renewedAt, lockMs }: Taken, now: number): boolean {
     return now < renewedAt + (2 / 3) * lockMs;
 }
 
-/** A worker's hold on a job. It counts against the concurrency until the handler has ended and the job is settled. */
+/** A worker's hold on a job. It lasts until the handler has ended and the job is settled. */
 export class Lease implements Taken {
     readonly delivery: Delivery;
     readonly receipt: string;

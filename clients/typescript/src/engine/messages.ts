@@ -13,7 +13,8 @@ export interface Plan {
     /** With the group of a subscription, its topic is the one queue. */
     group?: string;
     concurrency: number;
-    prefetch: number;
+    /** Without a number, the worker decides by its handlers. */
+    prefetch?: number;
     graceMs: number;
     signals: boolean;
     burst: boolean;
@@ -47,6 +48,7 @@ export type ToRunner =
     | { type: "isolating"; delivery: Delivery }
     | { type: "start"; jobs: [slot: number, delivery: Delivery][] }
     | { type: "completed"; deliveries: Delivery[] }
+    | { type: "late" }
     | { type: "abort"; slot: number; error: PackedError }
     | { type: "report"; error: PackedError; delivery?: Delivery }
     | { type: "needToken" }

@@ -9,7 +9,7 @@ import type { Lease, Taken } from "./lease.js";
 import type { Verdict } from "./verdict.js";
 
 // A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
-const TAKE_WAIT_MS = 2000;
+export const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
 const LOCK_MS_USUAL = 30_000;
 const NO_PROGRESS_MS = 60_000; // after a refusal; then progress is sent again
@@ -19,8 +19,17 @@ export interface Decision {
     verdict: Verdict;
 }
 
+export interface Ask {
+    /** Any job may come for these. */
+    slots: number;
+    /** Further jobs, if the leader lets them wait in the worker. */
+    prefetch: number;
+    waitMs: number;
+}
+
 export interface Reply {
     taken: Taken[];
+    allowsPrefetch: boolean;
     error?: KontikiError;
     retryAfterMs?: number;
     /** The receipts whose jobs were cancelled before their acceptance. */
@@ -33,6 +42,7 @@ interface Fields {
     messages?: TakenMessage[];
     lock_ms?: number;
     keeps_results?: boolean;
+    allows_prefetch?: boolean;
     failed?: string[];
     cancelled?: string[];
     problems?: Problem[];
@@ -79,34 +89,32 @@ export class Routes {
         );
     }
 
-    take(count: number): Promise<Reply> {
+    take(ask: Ask): Promise<Reply> {
         const from = this.queues.map((queue) => this.transport.prefix + queue).join();
         const route = this.group ? `${from}/${this.group}/take?` : `take?from=${from}&`;
-        const path = `/queues/${route}max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
-        return this.#postTake(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
+        return this.#postTake(`/queues/${route}`, ask);
     }
 
     /** A burst ends if this finds no job. A broker decides a redriven follower within the time of two takes. */
-    async takeLast(count: number): Promise<Reply> {
-        const reply = await this.take(count);
+    async takeLast(ask: Ask): Promise<Reply> {
+        const reply = await this.take(ask);
         if (reply.taken.length > 0 || reply.error || this.group) return reply;
         for (const queue of this.queues) {
             const answer = await this.#describe(queue, this.#takeTimeoutMs);
-            if (answer.error || answer.fields.followers) return this.take(count);
+            if (answer.error || answer.fields.followers) return this.take(ask);
         }
         return reply;
     }
 
-    /** Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue. */
-    settleAndTake(decisions: Batch<Decision>): Promise<Reply> {
+    /** It serves only one queue. */
+    settleAndTake(decisions: Batch<Decision>, ask: Ask): Promise<Reply> {
         const body: Record<string, unknown[]> = {};
         for (const { lease, verdict } of decisions) {
             const { kind, reason, wait } = verdict;
             body[kind] ??= [];
             body[kind].push(reason || wait ? { receipt: lease.receipt, reason, wait } : entryOf(lease, verdict));
         }
-        const path = `${this.#pathOf(decisions[0].lease)}/next?max=${decisions.length}${this.#lock}`;
-        return this.#postTake(path, body, this.#takeTimeoutMs);
+        return this.#postTake(`${this.#pathOf(decisions[0].lease)}/next?`, ask, body);
     }
 
     /** The decisions are of one queue, and have the same kind, reason and wait. */
@@ -138,8 +146,9 @@ export class Routes {
         return `/queues/${topic}/${this.group ?? topic}`;
     }
 
-    #postTake(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
-        return this.#post(`${path}&worker=${this.worker}&spare=true`, body, timeoutMs);
+    #postTake(route: string, { slots, prefetch, waitMs }: Ask, body?: object): Promise<Reply> {
+        const query = `max=${slots}${prefetch > 0 ? `&prefetch=${prefetch}` : ""}&wait=${waitMs}ms${this.#lock}`;
+        return this.#post(`${route}${query}&worker=${this.worker}&spare=true`, body, waitMs + this.#takeTimeoutMs);
     }
 
     async #post(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
@@ -150,6 +159,7 @@ export class Routes {
         const refused = new Map(problems.map((problem, index) => [failed?.[index], errorIn(problem)]));
         return {
             taken: takenIn(fields, renewedAt, this.transport.prefix),
+            allowsPrefetch: fields?.allows_prefetch ?? false,
             error,
             retryAfterMs: answer.error && answer.retryAfterMs,
             cancelled: fields?.cancelled,

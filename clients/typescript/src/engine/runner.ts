@@ -9,6 +9,7 @@ import { DeliveredJob, type Delivery } from "./delivery.js";
 import type { Handlers } from "./handlers.js";
 import { unpack, type Opening, type Plan, type ToRunner } from "./messages.js";
 import { networkFor } from "./network.js";
+import { QUICK_MS_MAX, roomMaxOf } from "./prefetch.js";
 import { SharedThread, type Link } from "./shared-thread.js";
 import { Slots } from "./slots.js";
 import { startInTurn } from "./turns.js";
@@ -34,6 +35,8 @@ export class Runner {
     /** The async context of `run()`. Each job starts in it, whichever job or worker has caused the start. */
     #context?: AsyncResource;
     #isStopping = false;
+    /** A held job was late. Those behind it must not pass it, so none starts until a job for a free handler comes. */
+    #isLate = false;
 
     constructor(
         readonly plan: Plan,
@@ -90,7 +93,7 @@ export class Runner {
     }
 
     #growSlots(): SharedArrayBuffer {
-        return this.#slots.growTo(this.plan.concurrency + this.plan.prefetch);
+        return this.#slots.growTo(this.plan.concurrency + roomMaxOf(this.plan));
     }
 
     #receive(message: Exclude<ToRunner, { type: "done" }>): void {
@@ -100,6 +103,8 @@ export class Runner {
             case "start":
                 for (const [slot, delivery] of message.jobs) this.#prefetched.set(slot, delivery);
                 return this.#startSome();
+            case "late":
+                return this.#giveBackHeld();
             case "isolating": {
                 const { delivery } = message;
                 this.#link?.post({ type: "awaited", delivery, isAwaited: isAwaited(delivery.queue, delivery) });
@@ -139,6 +144,13 @@ export class Runner {
         }
     }
 
+    #giveBackHeld(): void {
+        this.#isLate = true;
+        for (const [slot, { startBy }] of this.#prefetched) {
+            if (startBy !== undefined && this.#prefetched.delete(slot)) this.#finish(slot, KEEP_PLACE);
+        }
+    }
+
     async #runJob(slot: number, delivery: Delivery): Promise<Verdict> {
         // The broker ends the job by its own clock. If it disagrees, a take for a free handler brings the job again.
         if (delivery.isPrefetched && Date.now() > (delivery.expiresAtMs ?? Infinity)) return KEEP_PLACE;
@@ -147,12 +159,19 @@ export class Runner {
         });
         const named = this.handlers.find(job.name);
         const handler = delivery.limits ? { ...named, ...delivery.limits } : named;
-        if (this.#isStopping || !this.#slots.at(slot).start(nowMs(), job.attempt, handler)) {
-            return GIVE_BACK;
+        const [now, { startBy }] = [nowMs(), delivery];
+        const isLate = startBy !== undefined && (this.#isLate || now >= startBy);
+        if (this.#isStopping || isLate || !this.#slots.at(slot).start(now, job.attempt, handler)) {
+            if (startBy === undefined) return GIVE_BACK;
+            this.#giveBackHeld();
+            return KEEP_PLACE;
         }
+        this.#isLate = false;
         this.#running.set(slot, job);
         const verdict = await this.handlers.run(handler, job, delivery.keepsResult);
         this.#running.delete(slot);
+        const endAt = nowMs();
+        if (endAt < now + QUICK_MS_MAX) this.#slots.at(slot).noteQuickEnd(endAt);
         return verdict;
     }
 

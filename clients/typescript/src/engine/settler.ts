@@ -1,26 +1,31 @@
+import { nowMs } from "../clock.js";
 import { isAboutBody, isFinal, KontikiError } from "../errors.js";
 import { ResultLost } from "../worker-errors.js";
-import { batchesBy } from "./batches.js";
-import type { Lease, Taken } from "./lease.js";
+import { batchesBy, type Batch } from "./batches.js";
+import type { Lease } from "./lease.js";
 import type { Reporter } from "./reporter.js";
-import type { Decision, Reply, Routes } from "./routes.js";
+import type { Ask, Decision, Reply, Routes } from "./routes.js";
 import { ACCEPT, acceptWithoutResult, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
+const SLOW_MS = 50;
 export const TIMEOUT_MS_FIRST = 2000;
 export const TIMEOUT_MS_MAX = 16_000; // a broker needs 10 s to say which receipts have no leader
 
-interface Entry extends Decision {
+export interface Entry extends Decision {
     lease: Lease;
     timeoutMs: number;
     needsOwnRequest?: boolean;
 }
 
 /**
- * Sends a verdict at once. While REQUESTS_USUAL are under way, verdicts collect and share the next request.
- * Each entry counts against the worker's concurrency and prefetch, which bound the lists and the requests.
+ * A verdict goes with the next take, or alone. While REQUESTS_USUAL go alone, further verdicts share a request.
+ * Each entry has one of the worker's leases, which bounds the lists and the requests.
  */
 export class Settler {
+    /** The last request with verdicts was slow, or must be repeated. */
+    isSlow = false;
+
     readonly #new: Entry[] = [];
     readonly #failed: Entry[] = [];
     #requests = 0;
@@ -28,7 +33,7 @@ export class Settler {
     constructor(
         private readonly routes: Routes,
         private readonly reporter: Reporter,
-        private readonly onReply: (settled: Lease[], taken: Taken[]) => void,
+        private readonly onSettled: (settled: Lease[]) => void,
     ) {}
 
     /** Only the first verdict of a lease counts. */
@@ -38,38 +43,39 @@ export class Settler {
         this.#new.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
     }
 
-    /** With `mayTake`, the request also refills the slots of its verdicts. */
-    flush(mayTake: boolean): void {
-        if (this.#new.length > 0 && this.#requests < REQUESTS_USUAL) this.#sendNew(mayTake);
+    /** Gives the oldest new verdicts that one take can carry. The verdict of a job in the Runner frees no slot. */
+    portable(): Batch<Entry> | undefined {
+        if (this.#new.some(({ lease }) => lease.slot !== undefined)) return undefined;
+        return batchesBy(this.#new, () => "", charactersOf)[0];
+    }
+
+    /** The entries come from `portable`. */
+    sendWithTake(entries: Batch<Entry>, ask: Ask, then: (reply: Reply) => void): void {
+        this.#new.splice(0, entries.length);
+        void this.#read(entries, this.routes.settleAndTake(entries, ask), then);
+    }
+
+    flush(): void {
+        if (this.#new.length > 0 && this.#requests < REQUESTS_USUAL) this.#sendAlone(this.#new.splice(0));
     }
 
     /** Repeats failed verdicts, and lets new ones pass the requests that hang. */
-    tick(mayTake: boolean): void {
+    tick(): void {
         this.#sendAlone(this.#failed.splice(0));
-        this.#sendNew(mayTake);
-    }
-
-    #sendNew(mayTake: boolean): void {
-        const entries = this.#new.splice(0);
-        if (mayTake && this.routes.queues.length === 1 && entries.every(({ lease }) => lease.slot === undefined)) {
-            for (const batch of batchesBy(entries, () => "", charactersOf)) {
-                void this.#read(batch, this.routes.settleAndTake(batch));
-            }
-        } else {
-            this.#sendAlone(entries);
-        }
+        this.#sendAlone(this.#new.splice(0));
     }
 
     #sendAlone(entries: Entry[]): void {
         for (const batch of batchesBy(entries, keyOf, charactersOf)) {
-            void this.#read(batch, this.routes.settle(batch, Math.max(...batch.map((entry) => entry.timeoutMs))));
+            this.#requests += 1;
+            const timeoutMs = Math.max(...batch.map((entry) => entry.timeoutMs));
+            void this.#read(batch, this.routes.settle(batch, timeoutMs), () => (this.#requests -= 1));
         }
     }
 
-    async #read(entries: Entry[], request: Promise<Reply>): Promise<void> {
-        this.#requests += 1;
+    async #read(entries: Entry[], request: Promise<Reply>, then: (reply: Reply) => void): Promise<void> {
+        const sentAt = nowMs();
         const reply = await request;
-        this.#requests -= 1;
         const settled = [];
         for (const entry of entries) {
             const { lease, verdict, timeoutMs } = entry;
@@ -87,7 +93,9 @@ export class Settler {
                 settled.push(lease);
             }
         }
-        this.onReply(settled, reply.taken);
+        this.isSlow = this.#failed.length > 0 || nowMs() > sentAt + SLOW_MS;
+        this.onSettled(settled);
+        then(reply);
     }
 
     /** A refused result must not make its job run again. */

@@ -29,6 +29,8 @@ const enum Time {
     LockEnd,
     /** NaN stands for the queue's back-off. */
     Backoff,
+    /** 0 unless a quick handler has ended. */
+    QuickEnd,
 }
 
 /** The slots of a worker's running and prefetched jobs. Each thread has its own views. Their number only grows. */
@@ -66,7 +68,7 @@ export class Slot {
 
     constructor(memory: SharedArrayBuffer, at: number) {
         this.#words = new Int32Array(memory, at, 4);
-        this.#times = new Float64Array(memory, at + this.#words.byteLength, 3);
+        this.#times = new Float64Array(memory, at + this.#words.byteLength, 4);
         this.#text = Buffer.from(memory, at + HEAD_BYTES, PROGRESS_BYTES_MAX);
     }
 
@@ -79,6 +81,11 @@ export class Slot {
         this.#times[Time.Backoff] = typeof backoffMs === "number" ? backoffMs : NaN;
         this.#words[Word.IsLastTry] = Number(attempt >= tries);
         return this.#change(State.Waiting, State.Running);
+    }
+
+    /** It comes before `succeed` or `end`. */
+    noteQuickEnd(now: number): void {
+        this.#times[Time.QuickEnd] = now;
     }
 
     noteProgress(text: string): void {
@@ -108,7 +115,12 @@ export class Slot {
     reset(): void {
         this.#words[Word.Version] = 0;
         this.#words[Word.TextBytes] = 0;
+        this.#times[Time.QuickEnd] = 0;
         Atomics.store(this.#words, Word.State, State.Waiting);
+    }
+
+    get quickEndAt(): number | undefined {
+        return this.#times[Time.QuickEnd] || undefined;
     }
 
     get isWaiting(): boolean {
