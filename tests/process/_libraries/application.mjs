@@ -78,6 +78,8 @@ function work(job) {
             return client.queue(job.queue).wait(argument, { timeoutMs: 600_000 });
         case "hold and stop":
             return hold(job, false).then(() => worker.stop());
+        case "crash":
+            if (job.attempt <= argument) process.kill(process.pid, "SIGKILL");
     }
 }
 
@@ -118,10 +120,13 @@ try {
     client = new kontiki.Client(plan.urls, translated(plan.client));
     if (plan.queues) {
         const sources = plan.queues.map((name) => (name.includes("/") ? named(name) : name));
-        worker = new kontiki.Worker(client, sources, { onError, ...translated(plan.worker) });
+        const { has_listeners: hasListeners = true, ...options } = plan.worker;
+        worker = new kontiki.Worker(client, sources, { onError, ...translated(options) });
         for (const [name, choices] of Object.entries(plan.handlers)) worker.handle(name, work, translated(choices));
-        worker.on("completed", ({ id }) => say("completed", { id }));
-        worker.on("failed", ({ id }, error, is_dead) => say("failed", { id, is_dead, message: error?.message }));
+        if (hasListeners) {
+            worker.on("completed", ({ id }) => say("completed", { id }));
+            worker.on("failed", ({ id }, error, is_dead) => say("failed", { id, is_dead, message: error?.message }));
+        }
         await worker.run();
     } else {
         for await (const line of createInterface(process.stdin)) await call(client, ...JSON.parse(line));

@@ -1,11 +1,14 @@
 """An application of the Python library, which scene.py steers. application.mjs does the same with the other library.
 
-Its argument is JSON. With "queues" it is a worker, and each job's data says what the handler does. Otherwise it
+Its last argument is JSON. With "queues" it is a worker, and each job's data says what the handler does. Otherwise it
 makes the calls that come on standard input. It writes one line of JSON for each event.
+The argument `coroutines` or `children` before it chooses how the handlers run.
 """
 import asyncio
 import itertools
 import json
+import os
+import signal
 import sys
 import threading
 import time
@@ -13,7 +16,8 @@ from pathlib import Path
 
 import kontiki
 
-PLAN = json.loads(sys.argv[1])
+PLAN = json.loads(sys.argv[-1])
+PROCESS = os.getpid()
 TOKENS_GIVEN = itertools.count()
 OUTPUT = threading.Lock()
 
@@ -70,6 +74,12 @@ def work(job):
         case ["hold and stop"]:
             hold(job, False)
             worker.stop()
+        case ["crash", times] if job.attempt <= times:
+            os.kill(PROCESS, signal.SIGKILL)
+
+
+async def work_async(job):
+    work(job)
 
 
 def next_token():
@@ -121,11 +131,15 @@ try:
     client = kontiki.Client(PLAN["urls"], **PLAN["client"])
     if "queues" in PLAN:
         sources = [named(name) if "/" in name else name for name in PLAN["queues"]]
-        worker = kontiki.Worker(client, sources, on_error=on_error, **PLAN["worker"])
-        worker.on("completed", lambda job: say("completed", id=job.id))
-        worker.on("failed", lambda job, error, is_dead: say("failed", id=job.id, is_dead=is_dead, message=str(error)))
+        has_listeners = PLAN["worker"].pop("has_listeners", True)
+        children = {"processes": 1, "start_method": "fork"} if sys.argv[1] == "children" else {}
+        worker = kontiki.Worker(client, sources, on_error=on_error, **PLAN["worker"], **children)
+        if has_listeners:
+            worker.on("completed", lambda job: say("completed", id=job.id))
+            worker.on("failed",
+                      lambda job, error, is_dead: say("failed", id=job.id, is_dead=is_dead, message=str(error)))
         for job_name, choices in PLAN["handlers"].items():
-            worker.handle(job_name, work, **choices)
+            worker.handle(job_name, work_async if sys.argv[1] == "coroutines" else work, **choices)
         worker.run()
     else:
         for line in sys.stdin:

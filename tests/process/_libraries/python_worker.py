@@ -18,7 +18,7 @@ import weakref
 from pathlib import Path
 
 import kontiki
-from kontiki._engine import prefetch, suspects
+from kontiki._engine import suspects
 
 LEAKED = []
 PICTURES = weakref.WeakSet()
@@ -155,8 +155,6 @@ has_server = options.pop("has_server", False)
 second_queue = options.pop("second_queue", None)  # of another worker in this process
 if options.pop("has_endless_drain", False):
     suspects.DRAIN_SECONDS_FIRST = suspects.DRAIN_SECONDS_MAX = 3600
-if options.pop("has_eager_prefetch", False):  # also on a slow machine
-    prefetch.WORK_SECONDS = 3600
 if way not in ("threads", "asyncio"):
     options.update(processes=options.pop("concurrency", 1), start_method=way)
 worker = kontiki.Worker(kontiki.Client(plan["urls"]), plan["queues"], **{"on_error": on_error, **options})

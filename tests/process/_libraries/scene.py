@@ -19,7 +19,8 @@ PROGRAMS = LANGUAGES | {way: (sys.executable, HERE / "python_worker.py", way)
                         for way in ("threads", "asyncio", "fork", "spawn", "forkserver")}
 FLOW_PROGRAMS = {"python-flows": (sys.executable, HERE / "flow_application.py"),
                  "typescript-flows": ("node", HERE / "flow_application.mjs")}
-PROGRAMS |= FLOW_PROGRAMS
+PYTHON_WAYS = {f"python-{way}": (*LANGUAGES["python"], way) for way in ("coroutines", "children")}
+PROGRAMS |= FLOW_PROGRAMS | PYTHON_WAYS
 LONG_LOCK_MS = 300_000
 SHORT_LOCK_MS = 6000
 

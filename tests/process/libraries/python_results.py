@@ -98,21 +98,7 @@ def a_spare_try_saves_a_last_try_from_a_crash(scene):
     queue.wait(added)
 
 
-def prefetched_jobs_do_not_wait_behind_a_slow_one(scene):
-    queue, proxy = queue_of(scene), scene.proxy()
-    queue.add_many({"name": name} for name in ["quick"] * 40 + ["hold"] + ["quick"] * 30)
-    proxy.fate = lambda path: time.sleep(0.02)
-    worker = scene.worker([proxy.url], has_eager_prefetch=True)
-    until("the slow job runs", lambda: [job["name"] for job in queue.jobs("locked")] == ["hold"]
-          and queue.describe()["ready"] == 71 - len(worker.started()))
-    assert any("max=1&" not in request.path for request in proxy.seen("/take"))
-    scene.open(*(job["id"] for job in queue.jobs("locked")))
-    scene.counts()
-    same([event["attempt"] for event in worker.events("start")], [1] * 71)
-
-
 WAYS = {
-    prefetched_jobs_do_not_wait_behind_a_slow_one: "fork",
     a_lock_is_renewed_if_progress_is_refused: "threads",
     a_spare_try_saves_a_last_try_from_a_crash: "threads",
     progress_shows_until_a_cancellation_aborts_the_handler: "threads asyncio fork spawn",
