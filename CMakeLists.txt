@@ -55,13 +55,14 @@ kontiki_module(coro)
 kontiki_module(kafka_client COLD *.cc
   HOT client.cc link.cc produce/producer.cc topic_mark.cc jobs/queue_counts.cc taking/jobs.cc taking/jobs_by_request.cc
     taking/joined_calls.cc taking/lost_takes.cc taking/receipt.cc taking/riding_verdicts.cc taking/settle.cc taking/taken.cc
-    taking/front_takes.cc taking/take_turns.cc taking/job_watch.cc)
+    taking/front_takes.cc taking/take_turns.cc taking/job_watch.cc steps/delivery.cc steps/held_steps.cc steps/step_json.cc)
 kontiki_module(local_client COLD *.cc)
 kontiki_module(mirror LIBS re2 xxhash zlib COLD *.cc)
 kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
   HOT gateway.cc calls/access.cc calls/body.cc calls/call.cc calls/json_spans.cc calls/json_text.cc calls/names.cc
     calls/routes.cc cluster/applied_topics.cc cluster/clients.cc messages/add_jobs.cc
-    messages/job_json.cc messages/produce.cc messages/queue.cc messages/screening.cc messages/v2_records.cc messages/verdicts.cc
+    messages/job_json.cc messages/job_to_add.cc messages/step_routes.cc messages/call_route.cc
+    messages/produce.cc messages/queue.cc messages/screening.cc messages/v2_records.cc messages/verdicts.cc
     sqs/actions.cc sqs/form.cc sqs/front.cc sqs/message.cc sqs/message_calls.cc sqs/queue.cc sqs/request.cc
     sqs/shapes.cc sqs/signature.cc sqs/xml.cc)
 kontiki_module(toolkit LIBS rdkafka json COLD *.cc HOT line_reader.cc record_format.cc)

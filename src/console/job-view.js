@@ -19,6 +19,9 @@ const WAITS = {
   "key-limit": ["its key's limit", "until a job of the key ends"],
   transaction: ["transaction", "until its producer commits"],
   batch: ["a batch", "until its members have ended"],
+  sleep: ["sleep", ""],
+  signal: ["a signal", "until it arrives"],
+  children: ["its children", "until all have ended"],
 };
 
 /** A job without an id is named by its partition and offset. @param {Job} job */

@@ -90,6 +90,8 @@ class Gateway::Parts {
     add_search_route(routes_);
     add_adding_route(routes_);
     add_waiting_route(routes_);
+    add_step_route(routes_);
+    add_call_route(routes_);
     add_queue_routes(routes_, takers_);
     add_schema_id_routes(routes_);
     add_cluster_routes(routes_, history_);

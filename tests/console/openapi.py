@@ -94,8 +94,8 @@ class OpenApi(ConsoleTest):
         self.secured_cluster()
         self.called = set()
         for part in (self.access, self.topics, self.queues, self.groups, self.dead_letters, self.waiting,
-                     self.named_queues, self.batches, self.schedules, self.schemas, self.mirrors, self.events,
-                     self.whole):
+                     self.named_queues, self.batches, self.steps, self.schedules, self.schemas, self.mirrors,
+                     self.events, self.whole):
             part()
         self.assertEqual(set(OPERATIONS) - self.called, set(), "these were never called")
 
@@ -181,6 +181,31 @@ class OpenApi(ConsoleTest):
         for verb in "pause", "resume", "purge":
             self.call("POST /api/queues/{queue}/" + verb, queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", force=True)
+
+    def steps(self):
+        def take(queue):
+            return self.filled("messages", "POST /queues/{topic}/{group}/take", topic=queue, group=queue, wait="20s")[0]
+
+        def act(**fields):
+            return self.call("POST /queues/{queue}/steps", {"receipt": job["receipt"], **fields}, queue="shop")
+        for queue in "shop", "parts":
+            self.call("POST /api/queues", {"name": queue})
+        self.call("POST /queues/{queue}/add", {"jobs": [{"value": "v", "id": "a"}]}, queue="shop")
+        self.call("POST /api/queues/{queue}/jobs/signal", {"id": "a", "name": "go", "value": "1"}, queue="shop")
+        job = take("shop")
+        for _ in range(2):
+            act(action="save", name="one", value="1")
+        call = {"receipt": job["receipt"], "name": "part", "children": [{"queue": "parts", "value": "v"}]}
+        self.call("POST /queues/{queue}/call", call, queue="shop")
+        act(action="wait", **{"for": [{"kind": "call", "name": "part"}]})
+        self.filled("steps", "GET /api/queues/{queue}/job", queue="shop", id="a")
+        self.call("GET /api/queues/{queue}/job", queue="parts", partition=0, offset=0)
+        self.call("POST /queues/{topic}/{group}/reject", topic="parts", group="parts", receipt=take("parts")["receipt"])
+        job = take("shop")
+        self.assertEqual(len(act(action="read")["steps"]), 3)
+        self.filled("children", "GET /api/queues/{queue}/job/children", queue="shop", id="a", step="part")
+        for queue in "shop", "parts":
+            self.call("DELETE /api/queues/{queue}", queue=queue, force=True)
 
     def batches(self):
         self.call("POST /api/queues", {"name": "flows", "batches": True, "results_ms": 60_000})

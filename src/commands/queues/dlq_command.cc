@@ -339,6 +339,8 @@ void add_dlq_commands(Syntax kontiki) {
   redriving.move.passes_followers = true;
   redrive.name("--to TOPIC", redriving.move.target, "send them to this topic instead");
   redrive.boolean("--with-expired", redriving.move.with_expired, "also run the jobs whose ttl is over");
+  redrive.boolean("--from-start", redriving.move.from_start,
+                  "drop the saved steps of the jobs, so that all run again");
   redrive.on_value("--rate RATE", take_letter_rate(redriving.rate), "send at most so many (default 100/s)");
   const Syntax drop = dlq.command("drop", "Mark dead letters as done without sending them",
                                   "kontiki dlq drop dlq.jobs -p 0 --offset 17");

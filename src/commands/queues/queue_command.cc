@@ -157,10 +157,15 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
         io.out,
         "  retrying      {} of the waiting jobs; `kontiki queue job count {} --state retrying` shows their errors\n",
         jobs.retrying(), options.name);
-  if (jobs.followers > 0)
-    fmt::print(io.out,
-               "  followers     {} of the waiting jobs; `kontiki queue job list {} --why batch` shows them\n",
-               jobs.followers, options.name);
+  const auto print_waits = [&](std::string_view label, std::int64_t count, std::string_view why) {
+    if (count > 0)
+      fmt::print(io.out, "  {:<13} {} of the waiting jobs; `kontiki queue job list {} --why {}` shows them\n",
+                 label, count, options.name, why);
+  };
+  print_waits("followers", jobs.followers, "batch");
+  print_waits("sleeping", jobs.sleeping, "sleep");
+  print_waits("need a signal", jobs.awaiting_signal, "signal");
+  print_waits("parents", jobs.awaiting_children, "children");
   if (jobs.is_copy)
     fmt::print(io.out, "it is a mirror's copy, and hands out no job until `kontiki mirror promote`\n");
   print_rules(io, report->queue);

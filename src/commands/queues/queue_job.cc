@@ -5,6 +5,7 @@
 #include "cli/units.h"
 #include "commands/common/common_flags.h"
 #include "commands/common/warn.h"
+#include "commands/queues/job_steps.h"
 #include "commands/queues/job_wait.h"
 #include "commands/queues/selected_jobs.h"
 #include "commands/terminal/shared.h"
@@ -12,6 +13,9 @@
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/job_json.h"
+#include "kafka_client/steps/parent_link.h"
+#include "kafka_client/steps/shown_steps.h"
+#include "kafka_client/steps/signals.h"
 
 #include <fmt/format.h>
 
@@ -35,6 +39,8 @@ struct JobOptions {
   std::int64_t count = 100;
   std::string cursor;
   std::int64_t timeout_ms = 0;
+  kafka_client::JobSignal signal;
+  kafka_client::ChildChoice children;
   bool json = false;
 };
 
@@ -57,6 +63,20 @@ Outcome<std::vector<kafka_client::JobName>> names_of_jobs(const JobOptions& opti
   for (const std::int64_t offset : options.offsets)
     names.push_back({.place = {std::max(options.partition, 0), offset}});
   return names;
+}
+
+struct NamedJob {
+  kafka_client::Queue queue;
+  kafka_client::JobName name;
+};
+
+Outcome<NamedJob> one_named_job(Session& session, const JobOptions& options) {
+  const auto queue = queue_of_jobs(session, options);
+  if (!queue) return unexpected(queue.error());
+  const auto names = names_of_jobs(options, *queue);
+  if (!names) return unexpected(names.error());
+  if (names->size() > 1) return failed(ExitCode::kUsage, "name one job");
+  return NamedJob{*queue, names->front()};
 }
 
 std::string rounded_duration(std::int64_t ms) {
@@ -190,13 +210,18 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
   if (job.letter)
     line("letter", fmt::format("{} --partition {} --offset {}", queue.rules.dead_letter_topic,
                                job.letter->partition, job.letter->offset));
+  if (const auto parent = kafka_client::parent_of(facts))
+    line("parent", fmt::format("{} --partition {} --offset {} (child {} of its call '{}')", parent->queue,
+                               parent->partition, parent->offset, parent->index, parent->step));
   if (facts.key) line("key", kafka_client::text_or_hex(facts.key->text()));
   for (const auto& header : facts.headers)
-    if (header.name.text() != kLetterHistoryHeader &&
+    if (header.name.text() != kLetterHistoryHeader && header.name.text() != kLetterStepsHeader &&
+        header.name.text() != kafka_client::kParentHeader &&
         (facts.trace.empty() || header.name.text() != kafka::kLetterOutputHeader))
       line("header", fmt::format("{}={}", kafka_client::text_or_hex(header.name.text()),
                                  header.value ? kafka_client::text_or_hex(header.value->text()) : ""));
   if (facts.value) line("value", kafka_client::text_or_hex(facts.value->text()));
+  print_steps(io, job);
   if (job.history) print_history(io, *job.history, now_ms);
   if (!facts.trace.empty()) fmt::print(io.out, "trace\n");
   for (const auto part : std::views::split(facts.trace, '\n')) {
@@ -207,30 +232,53 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
 }
 
 Outcome<void> run_job_show(Io& io, Session& session, const JobOptions& options) {
-  const auto queue = queue_of_jobs(session, options);
-  if (!queue) return unexpected(queue.error());
-  const auto names = names_of_jobs(options, *queue);
-  if (!names) return unexpected(names.error());
-  if (names->size() > 1) return failed(ExitCode::kUsage, "name one job");
-  const auto job =
-      session.run(kafka_client::find_job(session.client(), *queue, names->front()), "find the job");
+  const auto named = one_named_job(session, options);
+  if (!named) return unexpected(named.error());
+  const auto job = session.run(kafka_client::find_job_with_steps(session.client(), named->queue, named->name),
+                               "find the job");
   if (!job) return unexpected(job.error());
   if (job->has_late_letter)
     cli::print_notice(io.err, "kontiki: the job is incomplete: {}\n", kafka_client::kLateLetters);
   if (options.json)
-    print_json(io.out, kafka_client::job_json(*queue, *job, wall_clock_ms()));
+    print_json(io.out, kafka_client::job_json(named->queue, *job, wall_clock_ms()));
   else
-    print_job(io, *queue, *job);
+    print_job(io, named->queue, *job);
   return {};
 }
 
 Outcome<void> run_job_wait(Io& io, Session& session, const JobOptions& options) {
-  const auto queue = queue_of_jobs(session, options);
-  if (!queue) return unexpected(queue.error());
-  const auto names = names_of_jobs(options, *queue);
-  if (!names) return unexpected(names.error());
-  if (names->size() > 1) return failed(ExitCode::kUsage, "name one job");
-  return wait_for_job(io, session, *queue, {names->front(), options.timeout_ms, options.json});
+  const auto named = one_named_job(session, options);
+  if (!named) return unexpected(named.error());
+  return wait_for_job(io, session, named->queue, {named->name, options.timeout_ms, options.json});
+}
+
+Outcome<void> run_job_signal(Io& io, Session& session, const JobOptions& options) {
+  const auto named = one_named_job(session, options);
+  if (!named) return unexpected(named.error());
+  const auto job =
+      session.run(kafka_client::signal_job(session.client(), named->queue, named->name, options.signal),
+                  "send the signal", "send the same signal again, which counts once");
+  if (!job) return unexpected(job.error());
+  if (options.json)
+    print_json(io.out, kafka_client::signalled_json(*job));
+  else
+    fmt::print(io.out, "{} signal {}\n", job->is_repeat ? "the job already has" : "sent",
+               printable(options.signal.name));
+  return {};
+}
+
+Outcome<void> run_job_children(Io& io, Session& session, const JobOptions& options) {
+  const auto named = one_named_job(session, options);
+  if (!named) return unexpected(named.error());
+  const auto page =
+      session.run(kafka_client::list_children(session.client(), named->queue, named->name, options.children),
+                  "list the children");
+  if (!page) return unexpected(page.error());
+  if (options.json)
+    print_json(io.out, kafka_client::children_json(*page));
+  else
+    print_children(io, *page, options.children.skip);
+  return {};
 }
 
 template <kafka_client::Steer kHow>
@@ -331,10 +379,31 @@ JobOptions& runs_on_named_jobs(Syntax command, Outcome<void> (*run)(Io&, Session
   return options;
 }
 
+void add_step_commands(Syntax job) {
+  const Syntax signal =
+      job.command("signal", "Send a signal to a job, which may wait for it now or later",
+                  R"(kontiki queue job signal shop order-17 --name approval --value '{"by":"ada"}')");
+  kafka_client::JobSignal& sent = runs_on_named_jobs(signal, run_job_signal).signal;
+  signal.name("--name NAME", sent.name, "the name that the handler waits for").required();
+  signal.text("--value TEXT", sent.value, "the handler gets this value, usually JSON (default null)");
+  const Syntax children =
+      job.command("children", "List the children of one call of a job",
+                  "kontiki queue job children documents scan-7 --step tags --state failed");
+  kafka_client::ChildChoice& choice = runs_on_named_jobs(children, run_job_children).children;
+  children.name("--step NAME", choice.step, "the name of the call").required();
+  children
+      .on_value("--state STATE", take_optional(choice.state), "only accepted, failed or unfinished children")
+      .one_of({kafka_client::kChildStates.begin(), kafka_client::kChildStates.end()});
+  children.name("--within PATH", choice.within,
+                "the call is one of the failed child that a list has shown with this path");
+  children.number("--skip N", choice.skip, 0, Syntax::kIntMax, "leave out this many");
+  children.number("-n,--count N", choice.limit, 1, Syntax::kIntMax, "list this many (default 100)");
+}
+
 }  // namespace
 
 void add_queue_job_commands(Syntax queue) {
-  const Syntax job = queue.family("job", "List, show, cancel, run and release single jobs");
+  const Syntax job = queue.family("job", "List, show, signal, cancel, run and release single jobs");
   const Syntax list = job.command("list", "List the jobs of a queue that are in one state",
                                   "kontiki queue job list mail --state waiting\n"
                                   "kontiki queue job list mail --state retrying --key acme --sort due\n"
@@ -359,13 +428,15 @@ void add_queue_job_commands(Syntax queue) {
   runs_on_named_jobs(job.command("cancel", "End unfinished jobs without a dead letter",
                                  "kontiki queue job cancel mail order-17 order-18"),
                      run_job_steering<kafka_client::Steer::kCancel>);
-  runs_on_named_jobs(job.command("run", "Make jobs due now that wait for a delay, a back-off or a batch",
-                                 "kontiki queue job run mail order-17"),
-                     run_job_steering<kafka_client::Steer::kRun>);
+  runs_on_named_jobs(
+      job.command("run", "Make jobs due now that wait for a delay, a back-off, a batch or a step",
+                  "kontiki queue job run mail order-17"),
+      run_job_steering<kafka_client::Steer::kRun>);
   runs_on_named_jobs(
       job.command("release", "End the locks of jobs whose worker has died, at no cost of a try",
                   "kontiki queue job release mail order-17"),
       run_job_steering<kafka_client::Steer::kRelease>);
+  add_step_commands(job);
   add_selected_job_commands(job);
   runs_on_jobs(
       queue.command("stats", "Show the workers of a queue, their results, and the keys with most jobs",

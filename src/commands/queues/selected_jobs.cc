@@ -121,10 +121,9 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
                   "choose the jobs by --state, --why, --key, --name, --batch or --error-contains");
   const bool cancels = options.how == kafka_client::Steer::kCancel;
   const auto& why = options.selection.why;
-  if (!cancels &&
-      (options.selection.state == "ready" || (why && why != "delay" && why != "backoff" && why != "batch")))
+  if (!cancels && (options.selection.state == "ready" || !kafka_client::can_be_run(why.value_or(""))))
     return failed(ExitCode::kUsage,
-                  "only a job that waits for a delay, a back-off or a batch can be run now");
+                  fmt::format("only a job that waits for {} can be run now", kafka_client::kWaitsThatRun));
   const auto counted = count_selection(io, session, options);
   if (!counted) return unexpected(counted.error());
   const std::string action =
@@ -144,11 +143,12 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
   }
   warn_of_unknown_errors(io, sweep.without_error);
   if (const std::int64_t left = sweep.steered.found - sweep.steered.changed; left > 0)
-    cli::print_notice(io.err, "kontiki: left {} that {}\n", count_of(static_cast<std::size_t>(left), "job"),
-                      cancels || why == "batch" ? "had ended meanwhile"
-                      : counted->queue.rules.has_batches
-                          ? "did not wait for a delay or a back-off; --why batch runs followers"
-                          : "did not wait for a delay or a back-off");
+    cli::print_notice(
+        io.err, "kontiki: left {} that {}\n", count_of(static_cast<std::size_t>(left), "job"),
+        cancels || (why && why != "delay" && why != "backoff") ? "had ended meanwhile"
+        : counted->queue.rules.has_batches
+            ? "did not wait for a delay or a back-off; --why batch runs followers"
+            : "did not wait for a delay or a back-off; --why sleep, signal or children ends those waits");
   const std::string jobs = count_of(static_cast<std::size_t>(sweep.steered.changed), "job");
   if (options.json)
     print_json(io.out, kafka_client::sweep_json(sweep));
@@ -191,8 +191,9 @@ void add_selection_flags(Syntax command, kafka_client::JobSelection& into,
                          const std::vector<std::string>& states, std::string_view state_help) {
   command.on_value("--state STATE", take_optional(into.state), state_help).one_of(states);
   command
-      .on_value("--why REASON", take_optional(into.why),
-                "only jobs that wait for this: delay, backoff, key, key-limit, transaction or batch")
+      .on_value(
+          "--why REASON", take_optional(into.why),
+          "only jobs that wait for this: delay, backoff, key, key-limit, transaction, batch, sleep, signal or children")
       .one_of({kafka_client::kJobWaits.begin() + 1, kafka_client::kJobWaits.end()});
   const auto key =
       command.on_value("--key KEY", take_optional(into.key), "only unfinished jobs with this key");

@@ -51,6 +51,7 @@ coro::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
       co_await kafka_client::describe_share_records(client_, backlog.queue.group, partitions, 0);
   std::int64_t left = 0;
   std::int64_t followers = 0;
+  std::int64_t in_steps = 0;
   for (const auto& [partition, shown] : found) {
     const auto end = backlog.ends.find(partition);
     const bool has_letters = shown.moving_offset >= 0 || shown.result_offset >= 0;
@@ -58,13 +59,20 @@ coro::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
     // Without a delayed member, the leader is about to release a follower.
     if (shown.followers > 0 && shown.followers == shown.delayed) continue;
     backlog.ends.erase(end);
-    left += shown.delayed - shown.followers;
+    const std::int64_t waits = shown.sleeping + shown.awaiting_signal + shown.awaiting_children;
+    left += shown.delayed - shown.followers - waits;
+    in_steps += waits;
     followers += shown.followers;
   }
   if (left > 0)
     cli::print_notice(
         err_, "kontiki: not waiting for {} delayed job{} of '{}'; `kontiki topic delayed {}` shows {}\n",
         left, left == 1 ? "" : "s", backlog.queue.topic, backlog.queue.topic, left == 1 ? "it" : "them");
+  if (in_steps > 0)
+    cli::print_notice(
+        err_,
+        "kontiki: not waiting for {} job{} of '{}' in a step; see `kontiki queue job list {} --state waiting`\n",
+        in_steps, in_steps == 1 ? "" : "s", backlog.queue.topic, backlog.queue.topic);
   if (followers > 0)
     cli::print_notice(
         err_, "kontiki: not waiting for {} follower{} of '{}'; see `kontiki queue job list {} --why batch`\n",

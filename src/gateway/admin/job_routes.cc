@@ -2,6 +2,8 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
 #include "kafka_client/jobs/job_json.h"
+#include "kafka_client/steps/shown_steps.h"
+#include "kafka_client/steps/signals.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -112,7 +114,7 @@ Task<Answer> list_queue_jobs(Call& call) {
   co_return Answer(std::move(shown));
 }
 
-Task<Answer> show_queue_job(Call& call) {
+Task<kafka_client::JobName> job_name_in_query(Call& call) {
   kafka_client::JobName name;
   name.id = call.parameter("id");
   const std::int64_t partition = co_await call.number("partition", 0, 0, INT32_MAX);
@@ -121,10 +123,48 @@ Task<Answer> show_queue_job(Call& call) {
   if (name.id.has_value() == has_offset || call.parameter("partition").has_value() != has_offset)
     co_await refuse(Code::kBadRequest, "Give the parameter id, or else both partition and offset.");
   name.place = {static_cast<std::int32_t>(partition), offset};
+  co_return name;
+}
+
+Task<Answer> show_queue_job(Call& call) {
+  const kafka_client::JobName name = co_await job_name_in_query(call);
   const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
   co_await call.hold_for_answer(kJobsAnswerBytes);
-  const kafka_client::QueueJob job = co_await kafka_client::find_job(*call.client, queue, name);
+  const kafka_client::QueueJob job = co_await kafka_client::find_job_with_steps(*call.client, queue, name);
   co_return Answer(kafka_client::job_json(queue, job, call.services.loop.clock.wall_ms()));
+}
+
+Task<Answer> list_job_children(Call& call) {
+  const kafka_client::JobName name = co_await job_name_in_query(call);
+  const Page wanted = co_await Page::of(call);
+  const std::string step = co_await call.required("step");
+  const kafka_client::ChildChoice choice{step, call.parameter("within").value_or(""), call.parameter("state"),
+                                         wanted.skip, wanted.limit};
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
+  co_await call.hold_for_answer(kJobsAnswerBytes);
+  const kafka_client::ChildPage page =
+      co_await kafka_client::list_children(*call.client, queue, name, choice);
+  co_return Answer(kafka_client::children_json(page));
+}
+
+Task<Answer> signal_queue_job(Call& call) {
+  const json::value body = co_await call.json_body_with_value("id partition offset name value");
+  std::string error;
+  const JsonFields fields(body, error);
+  kafka_client::JobName name;
+  if (fields.has("id") == fields.has("offset") || fields.has("partition") != fields.has("offset"))
+    error = R"(give "id", or else both "partition" and "offset")";
+  else if (fields.has("id"))
+    name.id = fields.text("id");
+  else
+    name.place = {static_cast<std::int32_t>(fields.number("partition", 0, INT32_MAX)),
+                  fields.number("offset", 0, INT64_MAX)};
+  kafka_client::JobSignal signal{std::string(fields.text("name"))};
+  if (fields.has("value")) signal.value = fields.text("value");
+  co_await check_body(error);
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
+  const kafka_client::SignalledJob job = co_await kafka_client::signal_job(*call.client, queue, name, signal);
+  co_return Answer(kafka_client::signalled_json(job));
 }
 
 std::vector<kafka_client::JobName> job_names_in(const JsonFields& fields, std::string& error) {
@@ -189,6 +229,9 @@ void add_job_routes(Routes& routes) {
   routes.add({"POST", "/api/queues/{}/jobs/run-all", Effect::kChanges, "",
               [](Call& call) { return steer_all_queue_jobs(call, kafka_client::Steer::kRun); }});
   routes.add({"GET", "/api/queues/{}/job", Effect::kReads, "id partition offset", show_queue_job});
+  routes.add({"GET", "/api/queues/{}/job/children", Effect::kReads,
+              "id partition offset step within state skip limit", list_job_children});
+  routes.add({"POST", "/api/queues/{}/jobs/signal", Effect::kMessages, "", signal_queue_job});
   routes.add({"POST", "/api/queues/{}/jobs/cancel", Effect::kChanges, "",
               [](Call& call) { return steer_queue_jobs(call, kafka_client::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run", Effect::kChanges, "",

@@ -139,7 +139,7 @@ kafka_client::LetterChoice letter_choice_in(const json::value& body, const JsonF
 Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const std::string names =
       std::string("reason name value_contains error_contains error_like batch after topic ranges") +
-      (drops ? "" : " to with_expired");
+      (drops ? "" : " to with_expired from_start");
   const json::value body = co_await call.json_body(names);
   std::string error;
   const JsonFields fields(body, error);
@@ -147,6 +147,7 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
                                      .target = fields.has("to") ? std::string(fields.text("to")) : "",
                                      .passes_followers = true,
                                      .with_expired = fields.flag("with_expired"),
+                                     .from_start = fields.flag("from_start"),
                                      .search_us = kLettersUs};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
   const kafka_client::LetterChoice choice = letter_choice_in(body, fields, error);

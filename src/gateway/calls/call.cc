@@ -306,13 +306,20 @@ Task<std::size_t> Call::hold_for_likely_values(Slice text) {
 }
 
 Task<json::value> Call::json_body(std::optional<std::string_view> known, std::size_t bytes_max) {
+  return read_object(known, bytes_max, {});
+}
+
+Task<json::value> Call::read_object(std::optional<std::string_view> known, std::size_t bytes_max,
+                                    std::string_view long_field) {
   if (request.body_bytes == 0u) co_return json::object();
   const std::string text = co_await body(bytes_max);
   if (text.empty()) co_return json::object();
   auto parsed = records::parse_json(text);
   if (!parsed) co_await check_body(parsed.error());
   if (!parsed->is_object()) co_await check_body("it must be a JSON object");
-  co_await check_text_sizes("", *parsed);
+  for (const auto& field : parsed->get_object())
+    if (long_field.empty() || field.key() != long_field)
+      co_await check_text_sizes(field.key(), field.value());
   for (const auto& field : parsed->get_object()) co_await check_name("field", field.key(), known);
   co_return std::move(*parsed);
 }

@@ -117,6 +117,10 @@ class Call {
   // An object, with only the `known` fields. A body without bytes is an empty one.
   Task<json::value> json_body(std::optional<std::string_view> known,
                               std::size_t bytes_max = kPlainBodyBytesMax);
+  // The same, but the caller bounds the field "value", which travels as bytes.
+  Task<json::value> json_body_with_value(std::string_view known) {
+    return read_object(known, body_bytes_max(), "value");
+  }
   // Runs the work on so many bytes of the body, on another thread if they are many. Of the Call it may use `request`,
   // the clock and the functions of names.h.
   Task<> work_on_body(std::size_t bytes, std::function<Outcome<>()> work);
@@ -138,6 +142,8 @@ class Call {
   Task<bool> sent();  // false: the client is gone
   Task<> send(Slice piece, std::size_t unsent_max);
   Task<> confirm_login();
+  Task<json::value> read_object(std::optional<std::string_view> known, std::size_t bytes_max,
+                                std::string_view long_field);
 
   std::map<std::string, std::string, std::less<>> parameters_;
   Body body_;

@@ -12,6 +12,8 @@ using StopConsumers = std::function<Task<>()>;  // they commit and leave their g
 void add_produce_routes(Routes& routes);
 void add_adding_route(Routes& routes);
 void add_waiting_route(Routes& routes);
+void add_step_route(Routes& routes);
+void add_call_route(Routes& routes);
 void add_v3_produce_route(Routes& routes);
 void add_proxy_topic_routes(Routes& routes);
 StopConsumers add_consumer_routes(Routes& routes, Services& services);

@@ -76,6 +76,7 @@ void append_job_json(std::string& text, const kafka_client::Job& job) {
   append_number_field(text, "],\"delivery_count\":", job.receipt.deliveries);
   if (job.is_last_try) text.append(*job.is_last_try ? R"(,"is_last_try":true)" : R"(,"is_last_try":false)");
   if (job.is_suspect) text.append(*job.is_suspect ? R"(,"is_suspect":true)" : R"(,"is_suspect":false)");
+  if (job.has_steps) text.append(R"(,"has_steps":true)");
   if (job.priority) append_bytes_field(text.append(1, ','), "priority", priority_name(*job.priority));
   const JobBatchFields fields = kafka_client::batch_fields_of_job(record.headers, record.topic);
   if (fields.batch) append_bytes_field(text.append(1, ','), "batch", fields.batch);

@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_json.h"
+#include "gateway/messages/step_routes.h"
 #include "gateway/messages/verdicts.h"
 #include "kafka_client/taking/jobs.h"
 #include "kafka_client/taking/taken.h"
@@ -63,6 +64,7 @@ Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_clie
   std::string text = R"({"messages":[)";
   const char* separator = "";
   const bool has_jobs = taken.has_more();
+  AttachedSteps steps;
   while (taken.has_more()) {
     if (text.size() >= kTakePieceBytes) {
       if (!call.is_streaming()) call.begin_stream("application/json");
@@ -73,13 +75,17 @@ Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_clie
     if (taken.is_compressed()) co_await call.services.answers.wait_while_overdrawn(patience_us);
     const std::vector<kafka_client::Job> jobs = taken.unpack_next(call.services.answers.bytes_max());
     text.reserve(text.size() + jobs.size() * kUsualJobBytes);
-    for (const kafka_client::Job& job : jobs)
+    if (std::ranges::any_of(jobs, &kafka_client::Job::has_steps)) co_await steps.read(*call.client, jobs);
+    for (const kafka_client::Job& job : jobs) {
       append_job_json(text.append(std::exchange(separator, ",")), job);
+      if (job.has_steps) steps.attach(job, text);
+    }
   }
   call.count_answer(text.size());
   if (taken.has_leftovers()) co_await taken.settle_leftovers(*call.client);
   text.append(R"(],"lock_ms":)").append(std::to_string(taken.lock_ms()));
   if (taken.keeps_results()) text.append(R"(,"keeps_results":true)");
+  if (has_jobs && taken.keeps_steps()) text.append(R"(,"keeps_steps":true)");
   if (has_jobs && taken.allows_prefetch()) text.append(R"(,"allows_prefetch":true)");
   if (const std::string warning = takers.next_warning(*call.client, queue); !warning.empty()) {
     log(LogLevel::kWarning, "{}", printable(warning));

@@ -8,6 +8,7 @@
 #include "kafka_client/offsets.h"
 #include "kafka_client/reader.h"
 #include "kafka_client/schemas/record_decoder.h"
+#include "model/job_step.h"
 #include "model/message_runs.h"
 #include "records/json_escapes.h"
 #include "records/json_record.h"
@@ -279,11 +280,13 @@ std::size_t shown_bytes(records::RecordView record, bool is_whole) {
 
 json::object shown_message(records::RecordView record, bool is_whole) {
   const std::size_t bytes = size_of(record);
+  const auto is_steps = [](const auto& header) { return header.first == kLetterStepsHeader; };
+  const bool lacks_steps = !is_whole && std::erase_if(record.headers, is_steps) > 0;
   const bool is_key_cut = !is_whole && cut_short(record.key);
   const bool is_value_cut = !is_whole && cut_short(record.value);
   json::object shown = records::to_json(record);
   shown["size_bytes"] = bytes;
-  shown["is_cut"] = is_key_cut || is_value_cut;
+  shown["is_cut"] = is_key_cut || is_value_cut || lacks_steps;
   return shown;
 }
 

@@ -4,6 +4,8 @@
 #include "cli/units.h"
 #include "kafka/messages/settle_jobs.h"
 #include "kafka_client/jobs/traces.h"
+#include "kafka_client/steps/delivery.h"
+#include "kafka_client/steps/step_json.h"
 
 #include <fmt/format.h>
 
@@ -57,6 +59,8 @@ bool has_entry_field(const VerdictName& named, std::string_view name) {
   if (name == "reason") return takes_reason(named.kind);
   if (name == "result" || name == "result_error") return named.kind == Verdict::Kind::kAccept;
   if (name == "progress") return named.kind == Verdict::Kind::kExtend;
+  if (name == "failed_step")
+    return named.kind == Verdict::Kind::kReject || named.kind == Verdict::Kind::kRelease;
   if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   return name == "receipt" || (!name.empty() && name == named.time);
 }
@@ -87,12 +91,20 @@ Outcome<> read_report(const JsonFields& fields, Verdict& verdict) {
   return read_bounded_text(fields, "progress", Request::kProgressBytesMax, verdict.progress);
 }
 
+void read_failed_step(const JsonFields& fields, Verdict& verdict, std::string& error) {
+  const JsonFields step(fields.field("failed_step"), error);
+  const auto kind = kafka_client::step_kind_named(step.text("kind"));
+  verdict.failed_step = step.text("name");
+  verdict.failed_step_kind = kind.value_or(StepKind::kValue);
+  if ((kind != StepKind::kSignal && kind != StepKind::kCall) ||
+      !kafka_client::check_step_name(verdict.failed_step))
+    error = R"("failed_step" must have the "kind" signal or call, and the "name" of that step)";
+}
+
 // `like` lacks its receipt.
 Outcome<> add_verdict(std::vector<Verdict>& verdicts, const Verdict& like, const json::value& text) {
-  auto receipt = text.is_string() ? Receipt::parse(text.get_string()) : std::nullopt;
-  if (!receipt)
-    return refuse(Code::kBadRequest,
-                  fmt::format("{} is no receipt of a take.", short_text(json_text(text), 100)));
+  auto receipt = receipt_in(text);
+  if (!receipt) return unexpected(receipt.error());
   verdicts.emplace_back(like).receipt = std::move(*receipt);
   return {};
 }
@@ -112,6 +124,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   if (fields.has("reason")) set_reason(like, fields.text("reason"));
   if (Outcome<> read = read_report(fields, like); !read) return read;
   like.keeps_place = fields.flag("keep_place");
+  if (fields.has("failed_step")) read_failed_step(fields, like, error);
   const bool has_time = fields.has(named.time);
   const std::string_view time = has_time ? fields.text(named.time) : "";
   if (!error.empty()) return check_body(error);
@@ -154,7 +167,8 @@ Outcome<> drop_repeats(std::vector<Verdict>& verdicts) {
     return one.receipt == next.receipt &&
            (one.kind != next.kind || one.ms != next.ms || one.reason != next.reason ||
             one.result != next.result || one.result_error != next.result_error ||
-            one.progress != next.progress || one.keeps_place != next.keeps_place);
+            one.progress != next.progress || one.keeps_place != next.keeps_place ||
+            one.failed_step != next.failed_step);
   });
   if (conflict != verdicts.end())
     return refuse(Code::kBadRequest,
@@ -172,6 +186,13 @@ Outcome<std::optional<std::int32_t>> duration_parameter(const Call& call, std::s
   const auto ms = duration_in(name, *text, ms_max);
   if (!ms) return unexpected(ms.error());
   return static_cast<std::int32_t>(*ms);
+}
+
+Outcome<Receipt> receipt_in(const json::value& text) {
+  auto receipt = text.is_string() ? Receipt::parse(text.get_string()) : std::nullopt;
+  if (receipt) return std::move(*receipt);
+  return refuse(Code::kBadRequest,
+                fmt::format("{} is no receipt of a take.", short_text(json_text(text), 100)));
 }
 
 Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {

@@ -19,6 +19,8 @@ inline constexpr std::string_view kVerdictFields = "accept release give_back rej
 Outcome<std::optional<std::int32_t>> duration_parameter(const Call& call, std::string_view name,
                                                         std::int32_t ms_max);
 
+Outcome<kafka_client::Receipt> receipt_in(const json::value& text);
+
 // Of a route for one kind. It reads the body. Both functions give each receipt once.
 Task<std::vector<kafka_client::Verdict>> verdicts_of(Call& call, kafka_client::Verdict::Kind kind);
 // Of `next`: those in its query and in Call::fields.

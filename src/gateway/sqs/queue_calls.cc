@@ -204,7 +204,8 @@ Task<json::object> get_attributes(Request& request) {
     all["ApproximateNumberOfMessagesNotVisible"] =
         std::to_string(counts.locked + counts.retrying() + counts.leaving);
     // SQS has no other word for a message that is not available yet.
-    all["ApproximateNumberOfMessagesDelayed"] = std::to_string(counts.delayed + counts.followers);
+    all["ApproximateNumberOfMessagesDelayed"] =
+        std::to_string(counts.delayed + counts.followers + counts.in_steps());
   }
   json::object asked;
   for (const auto& [name, value] : all)

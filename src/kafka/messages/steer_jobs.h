@@ -35,6 +35,8 @@ struct SteerJobsRequest {
   bool spares_locked = false;
   // A run leaves the jobs that wait for a batch, unless this is set.
   bool runs_followers = false;
+  // A run leaves the jobs that wait in a step, unless this is set.
+  bool ends_waits = false;
 
   friend bool operator==(const SteerJobsRequest&, const SteerJobsRequest&) = default;
   template <class V>
@@ -50,6 +52,7 @@ struct SteerJobsRequest {
     v.tagged("releases", releases, 0, since(0));
     v.tagged("spares_locked", spares_locked, 1, since(0));
     v.tagged("runs_followers", runs_followers, 2, since(0));
+    v.tagged("ends_waits", ends_waits, 10, since(0));
   }
 };
 

@@ -2,6 +2,8 @@
 
 #include "base/utf8.h"
 #include "kafka_client/jobs/job_batch_fields.h"
+#include "kafka_client/steps/parent_link.h"
+#include "kafka_client/steps/step_json.h"
 #include "model/priority.h"
 #include "records/json_record.h"
 #include "sasl/crypto.h"
@@ -120,7 +122,8 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
                              text_of_field(facts.value),
                              {}};
   for (const auto& header : facts.headers)
-    record.headers.emplace_back(header.name.text(), text_of_field(header.value));
+    if (header.name.text() != kLetterStepsHeader)
+      record.headers.emplace_back(header.name.text(), text_of_field(header.value));
   json::object shown = records::to_json(record);
   shown["size_bytes"] = facts.size_bytes;
   shown["is_cut"] = facts.is_cut;
@@ -149,6 +152,15 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["run_ms"] = number_json(facts.run_ms);
   shown["history"] = job.history ? json::parse(history_text(*job.history)).at("history") : json::value();
   shown["history_incomplete"] = job.history ? json::value(job.history->is_incomplete) : json::value();
+  shown["steps"] = job.steps ? json::value(steps_json(*job.steps)) : json::value();
+  if (job.lost_steps > 0) shown["lost_steps"] = job.lost_steps;
+  shown["parent"] = nullptr;
+  if (const auto parent = parent_of(facts))
+    shown["parent"] = json::object{{"queue", parent->queue},
+                                   {"partition", parent->partition},
+                                   {"offset", parent->offset},
+                                   {"step", parent->step},
+                                   {"index", parent->index}};
   if (job.has_late_letter) shown["is_complete"] = false;
   shown["letter"] = nullptr;
   if (job.letter)

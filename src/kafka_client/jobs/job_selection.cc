@@ -223,6 +223,10 @@ Task<std::int64_t> count_retries_without_error(Client& client, const Queue& queu
 
 }  // namespace
 
+bool can_be_run(std::string_view why) {
+  return why != "key" && why != "key-limit" && why != "transaction";
+}
+
 Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSelection& selection,
                                  std::int32_t limit, const std::string& cursor) {
   ListJobsRequest request = co_await request_of_selection(queue, selection);
@@ -290,12 +294,12 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   // A worker may take a job between its listing and its cancellation.
   const SteeringScope scope{
       .spares_locked = how == Steer::kCancel && request.state != ListJobsRequest::kUnfinished,
-      .runs_followers = how == Steer::kRun && request.why == ListJobsResponse::Job::kBatch};
+      .runs_followers = how == Steer::kRun && request.why == ListJobsResponse::Job::kBatch,
+      .ends_waits = how == Steer::kRun && request.why >= ListJobsResponse::Job::kSleep};
   const bool only_ready = widen_ready_request(request);
-  if (how == Steer::kRun && !scope.runs_followers &&
-      (only_ready || request.why > ListJobsResponse::Job::kBackOff))
+  if (how == Steer::kRun && (only_ready || !can_be_run(selection.why.value_or(""))))
     co_await refuse(Code::kBadRequest,
-                    "Only a job that waits for a delay, a back-off or a batch can be run now.");
+                    fmt::format("Only a job that waits for {} can be run now.", kWaitsThatRun));
   SelectionCursor next = co_await SelectionCursor::of(sweep.cursor);
   const std::string action = fmt::format("find the jobs of the queue '{}'", queue.name);
   co_await check_job_filter(request);

@@ -14,8 +14,12 @@
 namespace kontiki::kafka_client {
 
 // By the values of Job::why.
-inline constexpr std::array<std::string_view, 7> kJobWaits{"",          "delay",       "backoff", "key",
-                                                           "key-limit", "transaction", "batch"};
+inline constexpr std::array<std::string_view, 10> kJobWaits{
+    "", "delay", "backoff", "key", "key-limit", "transaction", "batch", "sleep", "signal", "children"};
+// Whether a run can end the wait with this name.
+bool can_be_run(std::string_view why);
+inline constexpr std::string_view kWaitsThatRun =
+    "a delay, a back-off, a batch, a sleep, a signal or its children";
 
 // In the user's words. A wrong one fails with Code::kBadRequest.
 struct JobSelection {
@@ -46,7 +50,7 @@ struct JobTally {
 Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelection& selection,
                            JobTally& tally);
 
-// A run passes over the jobs that wait for a batch, unless `why` is "batch".
+// A run passes over the jobs that wait for a batch or in a step, unless `why` names their wait.
 // It meets each job once, and leaves those that are added after it has reached their partition. After a failure,
 // `sweep` has the work until then.
 struct JobSweep {

@@ -282,6 +282,7 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
   request.offsets = offsets;
   request.passes_followers = how.passes_followers;
   request.with_expired = how.with_expired;
+  request.from_start = how.from_start;
   const std::string action =
       fmt::format("{} dead letters of topic '{}'", how.drops ? "drop" : "redrive", in_.topic);
   const std::int64_t moved_before = moved_;

@@ -52,6 +52,7 @@ struct LetterMove {
   // must then report flows() and expired().
   bool passes_followers = false;
   bool with_expired = false;  // jobs whose ttl is over go back too
+  bool from_start = false;    // the jobs go back without their steps
   // continue_flows() reads the open letters for at most so long in a pass, and in all for about three times that. 0 is no
   // limit. The caller must otherwise report has_unread_letters().
   std::int64_t search_us = 0;

@@ -75,7 +75,11 @@ Task<JobCounts> count_once(Client& client, const Queue& queue, const std::string
     counts.locked += one.locked;
     counts.waiting += one.backing_off + one.delayed + one.behind_key;
     counts.behind_key += one.behind_key;
-    counts.delayed += one.delayed - one.followers;
+    counts.delayed +=
+        one.delayed - one.followers - one.sleeping - one.awaiting_signal - one.awaiting_children;
+    counts.sleeping += one.sleeping;
+    counts.awaiting_signal += one.awaiting_signal;
+    counts.awaiting_children += one.awaiting_children;
     counts.followers += one.followers;
     counts.succeeded += one.succeeded;
     counts.failed += one.failed;
@@ -186,6 +190,9 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
                           .delayed = -1,
                           .behind_key = -1,
                           .followers = -1,
+                          .sleeping = -1,
+                          .awaiting_signal = -1,
+                          .awaiting_children = -1,
                           .dead = -1,
                           .leaving = -1,
                           .oldest_ready_ms = -1,

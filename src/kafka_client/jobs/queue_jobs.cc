@@ -73,6 +73,11 @@ std::optional<QueueJob> job_of_letter(const Queue& queue, std::int32_t partition
     job.letter = JobPlace{partition, facts.offset};
   else
     facts.outcome = QueueJob::kRedrivenOrDropped;
+  for (const auto& [name, value] : headers)
+    if (value && name == kLetterStepsHeader) {
+      job.steps = decode_steps(as_bytes(*value));
+      job.lost_steps = job.steps ? 0 : 1;
+    }
   job.facts = std::move(facts);
   return job;
 }

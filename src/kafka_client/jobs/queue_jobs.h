@@ -6,6 +6,7 @@
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/text_filter.h"
 #include "model/job_history.h"
+#include "model/job_step.h"
 
 #include <array>
 #include <cstddef>
@@ -41,6 +42,10 @@ struct QueueJob {
   std::optional<JobHistory> history = {};
   // find_job() has waited for the letter of this dead job in vain.
   bool has_late_letter = false;
+  // None: they were not read. See find_job_with_steps().
+  std::optional<JobSteps> steps = {};
+  // So many further steps are lost, or cannot be read.
+  std::int32_t lost_steps = 0;
 };
 
 // An id, or else a place.
@@ -88,6 +93,8 @@ struct SteeringScope {
   bool spares_locked = false;
   // A run also releases the jobs that wait for a batch.
   bool runs_followers = false;
+  // A run also ends a sleep, times the wait for a signal out, and wakes a parent.
+  bool ends_waits = false;
 };
 // Up to 1,000 jobs of one partition. It also succeeds if none has changed, and leaves `unknown` empty.
 // With `has_locked`, the caller must outwait_held_jobs().

@@ -85,6 +85,9 @@ records::json::object queue_json(const Queue& queue, const JobCounts& counts) {
   shown["dead"] = number_json(counts.dead);
   shown["delayed"] = number_json(counts.delayed);
   shown["followers"] = number_json(counts.followers);
+  shown["sleeping"] = number_json(counts.sleeping);
+  shown["awaiting_signal"] = number_json(counts.awaiting_signal);
+  shown["awaiting_children"] = number_json(counts.awaiting_children);
   shown["retrying"] = number_json(counts.retrying());
   shown["succeeded"] = number_json(counts.succeeded);
   shown["failed"] = number_json(counts.failed);

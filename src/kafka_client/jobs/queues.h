@@ -59,6 +59,10 @@ struct JobCounts {
   std::int64_t behind_key = 0;  // likewise
   // This part of `waiting` waits for a batch. It is no part of `delayed`.
   std::int64_t followers = 0;
+  // These parts of `waiting` wait in a step. They are no part of `delayed` either.
+  std::int64_t sleeping = 0;
+  std::int64_t awaiting_signal = 0;
+  std::int64_t awaiting_children = 0;
   std::int64_t dead = 0;     // letters that nobody has redriven or dropped
   std::int64_t leaving = 0;  // jobs whose letters have not arrived in their topic yet
   std::int64_t oldest_ready_ms = 0;
@@ -73,8 +77,9 @@ struct JobCounts {
   std::optional<std::string> letter_topic = {};
   std::map<std::string, std::int64_t> workers = {};
 
+  std::int64_t in_steps() const { return sleeping + awaiting_signal + awaiting_children; }
   std::int64_t retrying() const {
-    return waiting < 0 ? -1 : waiting - delayed - behind_key - followers;
+    return waiting < 0 ? -1 : waiting - delayed - behind_key - followers - in_steps();
   }  // between two tries
 };
 // Waits for missing leaders, and fails if `ready`, `locked` and `waiting` stay unknown.

@@ -2,6 +2,7 @@
 #include "kafka/messages/steer_jobs.h"
 
 #include "kafka_client/jobs/held_jobs.h"
+#include "kafka_client/jobs/job_selection.h"
 #include "kafka_client/jobs/queue_jobs.h"
 #include "kafka_client/partition_requests.h"
 #include "sasl/crypto.h"
@@ -87,10 +88,10 @@ Task<> refuse_unchanged(Client& client, const Queue& queue, Steer how, const Job
   const auto finding = find_job(client, queue, name);
   const Outcome<QueueJob> job = co_await attempt(finding);
   const std::string first = job_name_text(name);
-  const std::string_view rule =
-      how == Steer::kCancel    ? "Only a ready, locked or waiting job can be cancelled."
-      : how == Steer::kRelease ? "Only a locked job can be released."
-                               : "Only a job that waits for a delay, a back-off or a batch can be run now.";
+  const std::string rule = how == Steer::kCancel ? "Only a ready, locked or waiting job can be cancelled."
+                           : how == Steer::kRelease
+                               ? "Only a locked job can be released."
+                               : fmt::format("Only a job that waits for {} can be run now.", kWaitsThatRun);
   const std::string reason =
       job ? fmt::format(": the job {} {}", first, state_in_words(job->facts, how)) : "";
   co_await refuse(Code::kConflict, fmt::format("No job has changed{}. {}", reason, rule));
@@ -107,7 +108,8 @@ Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, s
                                         .cancels = how == Steer::kCancel,
                                         .offsets = offsets,
                                         .spares_locked = scope.spares_locked,
-                                        .runs_followers = scope.runs_followers};
+                                        .runs_followers = scope.runs_followers,
+                                        .ends_waits = scope.ends_waits};
   const auto steering = steer_in(client, request, action);
   co_return co_await steering;
 }
@@ -125,7 +127,7 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
   request.topic = queue.name;
   request.cancels = how == Steer::kCancel;
   request.releases = how == Steer::kRelease;
-  request.runs_followers = how == Steer::kRun;
+  request.runs_followers = request.ends_waits = how == Steer::kRun;
   SteeredJobs all;
   const auto add = [&all](const SteeredJobs& more) {
     all.found += more.found;

@@ -3,6 +3,7 @@
 
 #include "kafka/messages/take_jobs.h"
 #include "kafka_client/taking/receipt.h"
+#include "model/job_step.h"
 #include "model/priority.h"
 #include "records/record_view.h"
 
@@ -24,6 +25,7 @@ struct Job {
   std::optional<Priority> priority = {};    // none: the queue has no priorities
   // Only a last try that follows another one has it, and only if the leader tells it. See share/spare_try.h.
   std::optional<bool> is_suspect = {};
+  bool has_steps = false;
 };
 
 struct Verdict {
@@ -44,6 +46,9 @@ struct Verdict {
   std::optional<Slice> result = {};    // kAccept
   std::string result_error = {};       // kAccept: why there is no result
   std::optional<Slice> progress = {};  // kExtend
+  // If the job becomes a dead letter, its redrive repeats this wait or call.
+  std::string failed_step = {};
+  StepKind failed_step_kind = StepKind::kValue;
 };
 
 // What the leader made of a verdict.

@@ -72,7 +72,9 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
           short_text(one.result_error, kafka::SettleJobsRequest::kReasonBytesMax),
           one.progress,
           one.receipt.sent_taker(),
-          is_long ? ms : 0};
+          is_long ? ms : 0,
+          one.failed_step,
+          static_cast<std::int8_t>(one.failed_step_kind)};
 }
 
 JobProtocol& own_requests() {

@@ -39,6 +39,7 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
       tries_(answer.response.tries),
       has_priorities_(answer.response.has_priorities),
       keeps_results_(answer.response.keeps_results),
+      keeps_steps_(answer.response.keeps_steps),
       grants_own_tries_(answer.response.grants_own_tries),
       allows_prefetch_(answer.response.allows_prefetch),
       needs_slot_(answer.response.needs_slot) {
@@ -50,6 +51,8 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
     if (one.tells_suspects)
       part.suspects =
           std::make_shared<const std::set<std::int64_t>>(one.suspects.begin(), one.suspects.end());
+    if (!one.with_steps.empty())
+      part.with_steps = std::make_shared<const std::vector<std::int64_t>>(one.with_steps);
     find_gaps(part);
     is_compressed_ = is_compressed_ || records::has_compressed(part.batches);
     if (!part.open.empty()) parts_.push_back(std::move(part));
@@ -104,6 +107,7 @@ Taken Taken::split_off(bool is_last) {
   one.protocol_ = protocol_;
   one.take_ = take_;
   one.keeps_results_ = keeps_results_;
+  one.keeps_steps_ = keeps_steps_;
   one.is_compressed_ = is_compressed_;
   one.tries_ = tries_;
   one.grants_own_tries_ = grants_own_tries_;
@@ -116,7 +120,7 @@ Taken Taken::split_off(bool is_last) {
          batch && batch->base_offset().value + batch->last_offset_delta() < part.open.begin()->first;
          batch = RecordBatchView::parse(part.batches.bytes()))
       part.batches = part.batches.sub(batch->size());
-    one.parts_.push_back({part.partition, part.batches, {}, part.suspects});
+    one.parts_.push_back({part.partition, part.batches, {}, part.suspects, part.with_steps});
     one.parts_.back().open.insert(part.open.extract(part.open.begin()));
     if (part.open.empty()) parts_.pop_front();
   }
@@ -144,7 +148,10 @@ std::vector<Job> Taken::unpack_next(std::size_t memory_bytes) {
     for (records::RecordView& record : fetched->records) {
       const auto held = part.open.extract(record.offset);
       if (held.empty()) continue;  // a producer has written the offset twice
+      std::erase_if(record.headers, [](const auto& header) { return header.first == kLetterStepsHeader; });
       jobs.push_back({std::move(record), receipt_of(part, held.key(), held.mapped()), memory});
+      jobs.back().has_steps =
+          part.with_steps != nullptr && std::ranges::binary_search(*part.with_steps, held.key());
       if (tries_ != 0) jobs.back().is_last_try = tries_ > 0 && held.mapped() >= tries_;
       if (grants_own_tries_ && jobs.back().is_last_try.value_or(false))
         jobs.back().is_last_try =

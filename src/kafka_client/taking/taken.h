@@ -27,6 +27,7 @@ class Taken {
   bool keeps_results() const { return keeps_results_; }
   bool allows_prefetch() const { return allows_prefetch_; }
   bool needs_slot() const { return needs_slot_; }  // as in a TakeJobsResponse
+  bool keeps_steps() const { return keeps_steps_; }
   bool has_more() const { return !parts_.empty(); }
   bool is_compressed() const { return is_compressed_; }  // some of it
   // The jobs of the next batch, or some of them, or none. See Selection::memory_bytes.
@@ -61,6 +62,8 @@ class Taken {
     std::map<std::int64_t, std::int16_t> open = {};  // locked offsets, with their delivery counts
     // Null if the leader does not tell them.
     std::shared_ptr<const std::set<std::int64_t>> suspects = {};
+    // These offsets rise. It is null if no job has steps.
+    std::shared_ptr<const std::vector<std::int64_t>> with_steps = {};
   };
   Receipt receipt_of(const Part& part, std::int64_t offset, std::int16_t deliveries) const;
   void find_gaps(Part& part);
@@ -75,6 +78,7 @@ class Taken {
   std::int32_t tries_ = 0;  // as in a TakeJobsResponse
   bool has_priorities_ = false;
   bool keeps_results_ = false;
+  bool keeps_steps_ = false;
   bool grants_own_tries_ = false;
   bool allows_prefetch_ = false;
   bool needs_slot_ = false;
