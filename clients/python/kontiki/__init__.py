@@ -29,17 +29,21 @@ from ._hooks import Adding, Hook
 from ._job import Job, Reject, Retry, Snooze, current_job
 from ._new_job import Added, NewJob
 from ._queue import Queue
+from ._steps.errors import ChildFailed, ChildOutcome, StepRefused, Suspended
 from ._tasks.app import App, Task
 from ._topic import Subscription, Topic
 from ._types import (
     BatchInfo,
+    ChildInfo,
     JobInfo,
     JobTry,
+    ParentInfo,
     Place,
     Priority,
     QueueInfo,
     QueueRules,
     ScheduleInfo,
+    StepInfo,
     SubscriptionInfo,
     When,
 )
@@ -52,6 +56,9 @@ __all__ = [
     "Adding",
     "App",
     "BatchInfo",
+    "ChildFailed",
+    "ChildInfo",
+    "ChildOutcome",
     "Client",
     "Encoder",
     "Failure",
@@ -68,6 +75,7 @@ __all__ = [
     "KontikiError",
     "LockLost",
     "NewJob",
+    "ParentInfo",
     "Place",
     "Priority",
     "Queue",
@@ -77,8 +85,11 @@ __all__ = [
     "Retry",
     "ScheduleInfo",
     "Snooze",
+    "StepInfo",
+    "StepRefused",
     "Subscription",
     "SubscriptionInfo",
+    "Suspended",
     "Task",
     "Topic",
     "Unavailable",

@@ -37,7 +37,10 @@ class Unavailable(KontikiError):
 
 
 class WaitTimeout(KontikiError):
-    """The job has not ended within the timeout of `Queue.wait`. It stays in its queue."""
+    """The timeout of `Queue.wait` or `Job.wait_for` is over. After the first, the awaited job stays in its queue."""
+
+    step: str | None = None
+    """The name in `Job.wait_for`."""
 
 
 class JobFailed(KontikiError):

@@ -2,7 +2,7 @@
 import asyncio
 import json
 import math
-from bisect import insort
+from bisect import bisect_left, insort
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -25,24 +25,26 @@ from ._fake_batches import Entry, FakeBatches, is_step_of
 from ._fake_refusals import mistakes_in
 from ._fake_rules import DROPPED_RESULT, FakeRules
 from ._fake_schedules import FakeSchedules
+from ._fake_steps import FakeSteps, note_failed_step, steps_after_redrive
 from ._flow import REASON_OF_DEAD_FOLLOWER
 from ._flow_marks import BEGINS_FLOW, ON_FAILURE, pop_marks
 from ._hooks import Hook
-from ._job import Job, Reject
+from ._job import Job, failed_step_of, rejects, ungrouped
 from ._limits import pop_limits
 from ._login import Login
+from ._steps.errors import Suspended
 from ._transport import Answer, Request, Transport
 from ._types import PRIORITIES, JobInfo, Priority, When
 from ._worker import Worker
 
 NEEDS_BROKER = "FakeClient has no broker for this call. Use drain(worker), or kontiki.testing.start_broker."
-# These are the states of a job that has not run yet. Only followers wait.
+# These are the states of an unfinished job that does not run. A delayed job counts as ready.
 OPEN = "ready", "waiting"
 
 
 @dataclass(frozen=True)
 class Recorded:
-    """A job that has not run yet. Its data has passed through JSON."""
+    """A job that has not ended yet. Its data has passed through JSON."""
 
     queue: str
     id: str
@@ -77,6 +79,7 @@ class Memory(Transport):
         self._by_id: dict[tuple[str, str], dict[str, Any]] = {}
         self._added: list[dict[str, Any]] = []
         self.batches = FakeBatches(self._line_up)
+        self.steps = FakeSteps(self.entries, self.rules, self._store, self._line_up, self._end_one)
         self.events: list[dict[str, Any]] = []
         self._read: dict[str, int] = {}
         self._published: dict[tuple[str, str], int] = {}
@@ -126,12 +129,16 @@ class Memory(Transport):
                                    "later jobs.", 409, CONFLICT)
             return {"results": self.batches.results(queue, dict(parse_qsl(query))["name"]), "cursor": None}
         if route == ["jobs"] and (wanted := dict(parse_qsl(query))).keys() == {"state", "batch"}:
-            return {"cursor": None, "jobs": [one for one in self.entries
+            return {"cursor": None, "jobs": [dict(one) for one in self.entries
                                              if one["topic"] == queue and wanted.items() <= one.items()]}
         if route[:1] == ["dead-letters"] and queue == f"dlq.{body['topic']}":
             return self._move_letters(body, is_redrive=route[1] == "redrive")
         if route == ["job"]:
             return self._show(queue, dict(parse_qsl(query)))
+        if route == ["job", "children"]:
+            return self.steps.children(self._find(queue, wanted := dict(parse_qsl(query))), wanted)
+        if route == ["jobs", "signal"]:
+            return self.steps.signal(self._find(queue, body), body["name"], body["value"])
         if route == ["purge"]:
             return {"purged": self._end(queue, "dropped", lambda job: True)}
         if route == ["jobs", "cancel-all"]:
@@ -161,7 +168,8 @@ class Memory(Transport):
         if rules.get("unique_ms"):
             is_taken = datetime.now().timestamp() * 1000 - entry["timestamp_ms"] < rules["unique_ms"]
         else:
-            is_taken = entry["state"] in (OPEN if rules.get("unique_until") == "started" else (*OPEN, "locked"))
+            has_started = rules.get("unique_until") == "started" and entry["delivery_count"]
+            is_taken = entry["state"] in (*OPEN, "locked") and not has_started
         return entry if is_taken else None
 
     def _add_all(self, queue: str, jobs: list[dict[str, Any]], dry_run: bool = False) -> list[dict[str, Any]]:
@@ -183,7 +191,7 @@ class Memory(Transport):
         entry = self._by_id[queue, id] = {
             **dict.fromkeys(JobInfo.__required_keys__), "key": None, "headers": {}, "priority": "normal", **job,
             "id": id, "topic": queue, "partition": 0, "offset": len(self.entries),
-            "history": [], "history_incomplete": False,
+            "history": [], "history_incomplete": False, "saved": {},
             "name": json.loads(job["value"])["name"], "timestamp_ms": round(datetime.now().timestamp() * 1000)}
         self.entries.append(entry)
         self._added.append(job)
@@ -221,6 +229,8 @@ class Memory(Transport):
         going = self._returning(dead, with_expired) if is_redrive else dead
         for entry in going:
             entry.update(state="finished", outcome="redriven-or-dropped")
+            if chosen.get("from_start"):
+                entry["saved"] = {}
         count = self._send_back(going, with_expired) if is_redrive else len(going)
         answer: dict[str, Any] = {"count": count, "is_complete": True}
         if len(going) < len(dead):
@@ -253,6 +263,7 @@ class Memory(Transport):
                 if 0 < (left_ms := _ttl_left_ms(entry)) < math.inf:
                     job["ttl"] = f"{math.ceil(left_ms)}ms"
                 returned.append(self._store(entry["topic"], job, entry))
+                returned[-1]["saved"] = steps_after_redrive(entry)
             letters = []
             members = {(one["topic"], one["batch"]): one for one in returned}
             for member in members.values():
@@ -261,7 +272,7 @@ class Memory(Transport):
                 letters += self._returning([one for one in followers if one["state"] == "dead"
                                             and one["last_error"] == REASON_OF_DEAD_FOLLOWER], with_expired)
                 if batch is not None and ON_FAILURE in member["headers"] and not any(
-                        (one["state"], one["when"]) == ("waiting", "failed") for one in followers):
+                        (one["why"], one["when"]) == ("batch", "failed") for one in followers):
                     job = json.loads(member["headers"][ON_FAILURE])
                     job.setdefault("id", job.pop("unique_id", None))
                     self._store(member["topic"], job)
@@ -274,23 +285,34 @@ class Memory(Transport):
                                 "priority": "normal", "timestamp_ms": round(datetime.now().timestamp() * 1000)})
         return {"partition": 0, "offset": offset, "is_repeat": False}
 
-    def _show(self, queue: str, query: dict[str, str]) -> dict[str, Any]:
+    def _find(self, queue: str, query: dict[str, str]) -> Entry:
         try:
-            entry = self._by_id[queue, query["id"]] if "id" in query else self.entries[int(query["offset"])]
+            return self._by_id[queue, query["id"]] if "id" in query else self.entries[int(query["offset"])]
         except LookupError:
             raise KontikiError("The job is unknown.", 404, NOT_FOUND) from None
+
+    def _show(self, queue: str, query: dict[str, str]) -> dict[str, Any]:
+        entry = self._find(queue, query)
         letter = {"topic": f"dlq.{queue}", "partition": 0, "offset": entry["offset"]}
-        return {**entry, "letter": letter if entry["state"] == "dead" else None,
+        return {**{name: value for name, value in entry.items() if name not in ("saved", "caller")},
+                **self.steps.shown(entry), "letter": letter if entry["state"] == "dead" else None,
                 "headers": [{"name": name, "value": value} for name, value in entry["headers"].items()]}
 
     def _end(self, queue: str, outcome: str, is_chosen: Callable[[dict[str, Any]], bool]) -> int:
         ended = [one for one in self.entries if one["topic"] == queue and one["state"] in OPEN and is_chosen(one)]
         for entry in ended:
-            if entry["state"] == "ready":
-                self.lines[queue, entry["priority"]].remove(entry)
-            entry.update(state="finished", outcome=outcome, why=None)
-            self.batches.end(entry)
+            self._end_one(entry, outcome)
         return len(ended)
+
+    def _end_one(self, entry: Entry, outcome: str = "cancelled") -> None:
+        if entry["state"] not in OPEN:  # the end of its parent has come first
+            return
+        if entry["state"] == "ready":
+            line = self.lines[entry["topic"], entry["priority"]]
+            del line[bisect_left(line, entry["offset"], key=itemgetter("offset"))]
+        entry.update(state="finished", outcome=outcome, why=None)
+        self.batches.end(entry)
+        self.steps.end(entry)
 
 
 def _seconds_in(entry: dict[str, Any], field: str) -> float | None:
@@ -312,7 +334,7 @@ class FakeClient(Client):
 
     @property
     def jobs(self) -> list[Recorded]:
-        """The jobs that have not run yet, in the order of their adds."""
+        """The jobs that are ready or wait, in the order of their adds."""
         return [self._recorded(entry) for entry in self._memory.entries if entry["state"] in OPEN]
 
     @property
@@ -325,32 +347,39 @@ class FakeClient(Client):
         self._memory.clear()
         self._adder.homes.clear()
 
-    def drain(self, worker: Worker) -> int:
-        """Runs the jobs of the worker's queues on this thread, follow-up jobs too, and returns their number.
+    def skip_timeouts(self) -> int:
+        """Lets each `wait_for` and each call with a timeout time out now, and returns their number."""
+        return self._memory.steps.skip_timeouts()
 
-        It ignores delays and expiry. Each job gets one try, and a handler's exception is raised here.
+    def drain(self, worker: Worker, *more: Worker) -> int:
+        """Runs the jobs of the workers' queues on this thread, follow-up jobs too, and returns how many have ended.
+
+        It ignores delays, sleeps and expiry. Each job gets one try, and a handler's exception is raised here. That of
+        a child becomes `ChildFailed` in its parent. A job that waits for a signal stays.
         A follower runs once its batch allows it. So after a failure, the next call runs `on_failure`.
         """
         count = 0
         loop = asyncio.Runner(loop_factory=asyncio.new_event_loop)
         try:
-            while entry := self._next(worker):
-                with self._trying(worker, entry) as (handler, job):
+            while found := self._next(worker, *more):
+                owner, entry = found
+                with self._trying(owner, entry) as (handler, job):
                     self._accept(entry, copy_context().run(
-                        worker._handlers.call, handler, job, lambda result: loop.get_loop().run_until_complete(result)))
-                count += 1
+                        owner._handlers.call, handler, job, lambda result: loop.get_loop().run_until_complete(result)))
+                count += entry["state"] == "finished"
         finally:
             loop.close()
         return count
 
-    async def drain_async(self, worker: Worker) -> int:
+    async def drain_async(self, worker: Worker, *more: Worker) -> int:
         """Like `drain`, on the caller's event loop."""
         count = 0
-        while entry := self._next(worker):
-            with self._trying(worker, entry) as (handler, job):
+        while found := self._next(worker, *more):
+            owner, entry = found
+            with self._trying(owner, entry) as (handler, job):
                 # As in a worker, the job has its own task, and so its own context variables.
-                self._accept(entry, await asyncio.create_task(worker._handlers.call_async(handler, job)))
-            count += 1
+                self._accept(entry, await asyncio.create_task(owner._handlers.call_async(handler, job)))
+            count += entry["state"] == "finished"
         return count
 
     def _recorded(self, entry: dict[str, Any]) -> Recorded:
@@ -361,7 +390,10 @@ class FakeClient(Client):
                         headers, _seconds_in(entry, "ttl"), entry.get("batch"), entry.get("after"),
                         entry.get("when"))
 
-    def _next(self, worker: Worker) -> dict[str, Any] | None:
+    def _next(self, *workers: Worker) -> tuple[Worker, Entry] | None:
+        return next(((worker, entry) for worker in workers if (entry := self._next_of(worker))), None)
+
+    def _next_of(self, worker: Worker) -> Entry | None:
         if worker._routes.group is not None:
             return self._memory.next_event(worker._routes.names[0], worker._routes.group)
         for level in PRIORITIES:
@@ -381,30 +413,48 @@ class FakeClient(Client):
                   batch=entry.get("batch"), after=entry.get("after"), _when=entry.get("when"),
                   _role=pop_marks(headers))
         job._members.read = getter_of(self._memory)
+        steps = job._hold.link = self._memory.steps
+        job._hold.message = steps.message_of(entry)
         job._progress.send = lambda text: entry.update(progress=text)
         _note_try(entry, "running")
+        cause = None
         try:
-            if value["name"] not in worker._handlers:
-                raise UnknownName(f"This worker has no handler for the name {value['name']!r}.")
-            yield worker._handlers.of(job), job
+            yield worker._handlers.of(job) if job.name in worker._handlers else UNKNOWN, job
         except BaseException as error:
+            if isinstance(error, Suspended) and job._hold.steps is not None and job._hold.steps.verdict:
+                _note_try(entry, "returned")
+                return steps.wait(entry, job._hold.steps.verdict)
+            cause = "rejected" if rejects(ungrouped(error)) else "tries"
             entry.update(state="dead", last_error=short_line(line_of(error)))
-            _note_try(entry, "rejected" if isinstance(error, Reject) else "failed")
+            note_failed_step(entry, failed_step_of(error))
+            _note_try(entry, "rejected" if cause == "rejected" else "failed")
             worker._journal.tell("failed", job, error, True)
-            raise
+            if "caller" not in entry or not isinstance(error, Exception):
+                raise
+            entry.update(state="finished", outcome="dropped")  # a child gets no letter
         else:
             worker._journal.tell("completed", job)
         finally:
             entry["progress"] = None
-            self._memory.batches.end(entry)
-            self._memory.batches.decide()
+            if entry["state"] not in OPEN:
+                self._memory.batches.end(entry)
+                steps.end(entry, cause)
+                self._memory.batches.decide()
 
     def _accept(self, entry: dict[str, Any], result: object) -> None:
         verdict = acceptance(result, self._extensions.encoder)
-        if result is not None and self._memory.rules.of(entry["topic"]).get("results_ms") == 0:
+        is_dropped = "caller" not in entry and self._memory.rules.of(entry["topic"]).get("results_ms") == 0
+        if result is not None and is_dropped:
             verdict = verdict._replace(result=None, result_error=DROPPED_RESULT)
         entry.update(state="finished", outcome="accepted", result=verdict.result, result_error=verdict.result_error)
         _note_try(entry, "accepted")
+
+
+def _refuse(job: Job[Any]) -> None:
+    raise UnknownName(f"This worker has no handler for the name {job.name!r}.")
+
+
+UNKNOWN = Handler(_refuse, None, math.inf, None)
 
 
 def _note_try(entry: dict[str, Any], outcome: str) -> None:

@@ -56,7 +56,7 @@ class FakeBatches:
     def waiting_for(self, queue: str, name: str) -> set[str]:
         """Returns the batches with a member that waits for this one."""
         followers = self._batches.get((queue, name), Batch()).followers
-        return {one["batch"] for one in followers if one["state"] == "waiting" and one["batch"] is not None}
+        return {one["batch"] for one in followers if one["why"] == "batch" and one["batch"] is not None}
 
     def begin(self, queue: str, flow: str) -> None:
         """The flow must have ended."""
@@ -132,7 +132,7 @@ class FakeBatches:
         if is_early and batch not in self._held:
             self._held.append(batch)
         for follower in batch.followers:
-            if follower["state"] != "waiting" or (is_early and follower["when"] != "accepted"):
+            if follower["why"] != "batch" or (is_early and follower["when"] != "accepted"):
                 continue
             follower["why"] = None
             if follower["when"] in ("ended", "failed" if batch.failed else "accepted"):

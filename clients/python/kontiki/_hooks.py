@@ -3,10 +3,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ._encoder import Encoder
-from ._job import Job
+
+if TYPE_CHECKING:
+    from ._job import Job
 
 
 @dataclass(frozen=True)
@@ -19,14 +21,18 @@ class Adding:
 
 
 class Hook:
-    """Override the methods that you need. Write the first two with `contextlib.contextmanager`."""
+    """Override the methods that you need. Write the first three with `contextlib.contextmanager`."""
 
     def around_add(self, queue: str, jobs: Sequence[Adding]) -> AbstractContextManager[object]:
-        """Surrounds one call of `add`, `add_many` or `add_flow`."""
+        """Surrounds one call of `add`, `add_many` or `add_flow`, and the children that a job adds to one queue."""
         return nullcontext()
 
-    def around_run(self, job: Job[Any]) -> AbstractContextManager[object]:
+    def around_run(self, job: "Job[Any]") -> AbstractContextManager[object]:
         """Surrounds one try, in the handler's process, thread and task."""
+        return nullcontext()
+
+    def around_step(self, job: "Job[Any]", name: str) -> AbstractContextManager[object]:
+        """Surrounds the function of a step. A step that an earlier delivery has saved does not pass it."""
         return nullcontext()
 
     def flush(self) -> None:

@@ -15,6 +15,9 @@ from ._encoder import Encoder, Plain, bounded_json
 from ._errors import Aborted, KontikiError
 from ._flow_marks import Role, pop_marks
 from ._limits import Limits, pop_limits
+from ._steps.delivery import Hold
+from ._steps.errors import is_lasting, step_of, with_causes
+from ._steps.methods import Stepping
 from ._time import Wait
 from ._types import Priority, When
 
@@ -41,7 +44,7 @@ class Members:
 
 
 @dataclass(frozen=True, eq=False)
-class Job(Generic[Data]):
+class Job(Stepping, Generic[Data]):
     """One try of a job. `Job[Mail]` declares the type of `data`, which is not checked at run time."""
 
     id: str
@@ -78,6 +81,7 @@ class Job(Generic[Data]):
     _when: When | None = field(default=None, repr=False)
     _members: Members = field(default_factory=Members, repr=False)
     _role: Role | None = field(default=None, repr=False)
+    _hold: Hold = field(default_factory=Hold, repr=False)
 
     def results(self) -> dict[str, Any]:
         """Returns the results of the accepted members of the batch `after`, by id, in the order of their adds.
@@ -168,7 +172,19 @@ def ungrouped(error: BaseException) -> BaseException:
     if not isinstance(error, BaseExceptionGroup):
         return error
     members = [ungrouped(member) for member in error.exceptions]
-    return members[0] if all(isinstance(member, (Reject, Retry, Snooze)) for member in members) else error
+    return members[0] if all(isinstance(one, (Retry, Snooze)) or rejects(one) for one in members) else error
+
+
+def rejects(error: BaseException | None) -> bool:
+    """True if this end of a handler makes its job a dead letter at once."""
+    return isinstance(error, Reject) or is_lasting(error)
+
+
+def failed_step_of(error: BaseException) -> dict[str, str] | None:
+    """Names the step that a redrive repeats. A Reject in the block that has caught the step's error needs no `from`."""
+    if isinstance(error, Reject) and not error.__suppress_context__ and error.__context__ is not None:
+        error = error.__context__
+    return next(filter(None, map(step_of, with_causes(error))), None)
 
 
 def abort(job: Job[Any], reason: Aborted) -> None:
@@ -183,7 +199,7 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
     name, data = _name_and_data(message)
     texts = {name: header["value"] for name, header in headers.items()
              if header.get("value") is not None and not _checks.is_reserved_header(name)}
-    return Job(
+    job = Job(
         id=_text_or_hex(id_header, "value") or f"{message['partition']}-{message['offset']}",
         name=name,
         data=data,
@@ -202,6 +218,8 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
         _when=message.get("when"),
         _role=pop_marks(texts),
     )
+    job._hold.message = message
+    return job
 
 
 def _name_and_data(message: dict[str, Any]) -> tuple[str | None, Any]:

@@ -24,7 +24,8 @@ def letter_topic(prefix: str, name: str) -> str:
 
 def move_letters(transport: Transport, topic: str, action: Action, origin: str, *, reason: str | None = None,
                  error_contains: str | None = None, name: str | None = None, batch: str | None = None,
-                 after: str | None = None, ranges: object = None, with_expired: bool = False) -> int:
+                 after: str | None = None, ranges: object = None, with_expired: bool = False,
+                 from_start: bool = False) -> int:
     """Returns the number of the chosen letters in the topic that have come from `origin`."""
     chosen: dict[str, object] = {"topic": origin}
     for field, value in (("reason", reason), ("error_contains", error_contains), ("name", name)):
@@ -35,6 +36,8 @@ def move_letters(transport: Transport, topic: str, action: Action, origin: str, 
             chosen[field] = _checks.batch_name(field, value)
     if _checks.flag("with_expired", with_expired):
         chosen["with_expired"] = True
+    if _checks.flag("from_start", from_start):
+        chosen["from_start"] = True
     if ranges is not None:
         chosen["ranges"] = ranges
     request = Request("POST", f"/api/topics/{topic}/dead-letters/{action}", chosen, may_repeat=False)

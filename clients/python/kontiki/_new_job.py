@@ -39,7 +39,7 @@ class NewJob(TypedDict):
     may_be_empty: NotRequired[bool]
     keeps_place: NotRequired[bool]
     queue: NotRequired[str]
-    """`Task.job` sets it. Any other queue refuses the job."""
+    """For `Job.call_many`, and `Task.job` sets it. In an add, any other queue refuses the job."""
 
 
 @dataclass(frozen=True)

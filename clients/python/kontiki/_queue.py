@@ -6,26 +6,26 @@ import math
 import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from datetime import timedelta
 from functools import partial
-from typing import Any, Unpack, cast
+from typing import Any, Literal, Unpack, cast
 from urllib.parse import quote, urlencode
 
 from . import _checks
 from ._adder import Adder
 from ._batch_results import decoded_results, getter_of, read_results
 from ._encoder import value_in
-from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError, is_final, is_forbidden
+from ._errors import CONFLICT, NOT_FOUND, KontikiError, is_final, is_forbidden
 from ._flow import Flow, Step, job_of_flow, plan_flow
 from ._hooks import Extensions
 from ._job_batch_homes import refusal_of_stray
-from ._letters import LATE_LETTERS, Action, late_letter, letter_topic, move_letters
+from ._letters import LATE_LETTERS, Action, late_letter, move_letters
 from ._new_job import Added, NewJob, PackedJob, checked_jobs, hooked, job_value, pack_jobs
-from ._rules import changed_rules, unset_rules
+from ._rules import ensure_queue
 from ._schedules import delete_schedule, list_schedules, schedule_path
+from ._steps.shown import decoded_steps, list_children, signal_request
 from ._time import Duration, Wait
 from ._transport import Request, Transport
-from ._types import BatchInfo, JobInfo, Place, Priority, QueueChoices, QueueInfo, ScheduleInfo, When, Why
+from ._types import BatchInfo, ChildInfo, JobInfo, Place, Priority, QueueChoices, QueueInfo, ScheduleInfo, When, Why
 from ._waiting import Source, Waiting
 from ._watcher import Watchers
 
@@ -178,38 +178,7 @@ class Queue:
 
     def ensure(self, **rules: Unpack[QueueChoices]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
-        wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
-                  else value for rule, value in rules.items()}
-        if isinstance(letters := rules.get("dead_letters"), str) and letters:
-            wanted["dead_letters"] = letter_topic(self._transport.prefix, letters)
-        if not self._transport.has_rules:
-            self._transport.call(Request("PATCH", self._path, wanted))
-            return
-        try:
-            found = self._rules()
-        except KontikiError as error:
-            if error.code != NO_QUEUE:
-                raise
-            creation = Request("POST", "/api/queues", dict(wanted, name=self._topic))
-            if self._transport.call_unless(creation, TOPIC_EXISTS):
-                return
-            found = self._rules()
-        needed = changed_rules(wanted, found)
-        changes = unset_rules(wanted, found) | needed
-        try:
-            if changes:
-                self._transport.call(Request("PATCH", self._path, changes))
-        except KontikiError as error:
-            if not is_forbidden(error) or any(rule != "keep_ms" or rule in found for rule in needed):
-                raise
-            if needed:
-                logging.getLogger("kontiki").warning(
-                    "keep_ms of the queue %r stays as it is, because this user may neither read nor alter it. "
-                    "To have it checked, allow describe-configs on the topic.", self.name)
-            if unset := [rule for rule in changes if rule not in needed]:
-                logging.getLogger("kontiki").warning(
-                    "A job may still turn on %s in the queue %r, because this user may not alter it. To prevent that, "
-                    "allow alter-configs on the topic.", " and ".join(unset), self.name)
+        ensure_queue(self._transport, self.name, rules, self._rules)
 
     def describe(self) -> QueueInfo:
         """Returns the queue's rules, and the counts of its jobs."""
@@ -232,6 +201,24 @@ class Queue:
         # In a recreated queue, another job may have the place.
         is_other = found and isinstance(id, Added) and not id.is_repeat and found["id"] not in (None, id.id)
         return None if is_other else found
+
+    def children(self, id: Place | str, step: str,
+                 state: Literal["accepted", "failed", "unfinished"] | None = None) -> Iterator[ChildInfo]:
+        """Lists the children of an unfinished job's call, and fetches further pages as you iterate."""
+        return list_children(self._transport, self._path, id, step, state, self._encoder)
+
+    def signal(self, id: Place | str, name: str, value: object = None) -> None:
+        """Stores the value for the job's `wait_for(name)`, also before the job waits. The same value again is no error.
+
+        Raises:
+            KontikiError: With status 404, the job is unknown. With 409, it has ended, its wait has timed out, or the
+                signal has another value already.
+        """
+        self._transport.call(signal_request(self._path, id, name, value, self._encoder))
+
+    async def signal_async(self, id: Place | str, name: str, value: object = None) -> None:
+        """Like `signal`, without blocking the event loop."""
+        await asyncio.to_thread(self.signal, id, name, value)
 
     def batch(self, name: str) -> BatchInfo | None:
         """Returns the counts of a batch's members, or None if the batch is unknown or forgotten."""
@@ -276,25 +263,27 @@ class Queue:
         return int(self._transport.call(Request("POST", f"{self._path}/purge", may_repeat=False))["purged"])
 
     def redrive(self, *, reason: str | None = None, error_contains: str | None = None, name: str | None = None,
-                batch: str | None = None, after: str | None = None, with_expired: bool = False) -> int:
+                batch: str | None = None, after: str | None = None, with_expired: bool = False,
+                from_start: bool = False) -> int:
         """Makes new jobs of this queue's dead letters, or of those with these fields. Returns their number.
 
         `reason` is the whole error, and `error_contains` a part of it. `name` is the job's name.
         A letter stays if its `ttl` is over, unless `with_expired` is given, or if an unfinished job has its unique id.
+        A job continues at its failed step, unless `from_start` drops its steps.
         """
         topic = self.describe()["dead_letters"] if self._transport.has_rules else f"dlq.{self._topic}"
         if topic is None:
             raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the setting dead_letters.")
         return move_letters(self._transport, topic, "redrive", self._topic, reason=reason,
                             error_contains=error_contains, name=name, batch=batch, after=after,
-                            with_expired=with_expired)
+                            with_expired=with_expired, from_start=from_start)
 
-    def redrive_job(self, job: Place | str, *, with_expired: bool = False) -> bool:
+    def redrive_job(self, job: Place | str, *, with_expired: bool = False, from_start: bool = False) -> bool:
         """Like `redrive` for one job, by its id or place. Returns False if it is not dead, or if its letter stays.
 
         The later steps of its flow return with it.
         """
-        return self._move_letter("redrive", job, with_expired)
+        return self._move_letter("redrive", job, with_expired, from_start)
 
     def drop_job(self, job: Place | str) -> bool:
         """Deletes one dead letter, by its job's id or place. Returns False unless that job is dead."""
@@ -401,6 +390,9 @@ class Queue:
         """Lists this queue's schedules."""
         return list_schedules(self._transport, self._encoder, self._topic)
 
+    def _declare(self) -> None:
+        """The queue of a task creates itself before it gets a child."""
+
     def _store(self, jobs: list[PackedJob]) -> list[Added]:
         self._check_followers(jobs)
         return self._adder.add(self._topic, jobs)
@@ -455,6 +447,7 @@ class Queue:
     def _decoded(self, job: dict[str, Any]) -> JobInfo:
         for name in ("result", "progress"):
             job[name] = value_in(job.get(name), self._encoder)
+        job["steps"] = decoded_steps(job.get("steps"), self._encoder)
         if job.get("name") is not None:
             # A cut value is no JSON, and a job with bad data must still show. Both lack the field.
             with suppress(Exception):
@@ -469,7 +462,8 @@ class Queue:
                 return None
             raise
 
-    def _move_letter(self, action: Action, job: Place | str, with_expired: bool = False) -> bool:
+    def _move_letter(self, action: Action, job: Place | str, with_expired: bool = False,
+                     from_start: bool = False) -> bool:
         found = self._find(job)
         if found is not None and found.get("is_complete") is False:
             raise late_letter(action)
@@ -477,4 +471,4 @@ class Queue:
             return False
         place = {"partition": letter["partition"], "first": letter["offset"], "last": letter["offset"]}
         return move_letters(self._transport, letter["topic"], action, self._topic, ranges=[place],
-                            with_expired=with_expired) > 0
+                            with_expired=with_expired, from_start=from_start) > 0

@@ -1,11 +1,57 @@
-"""Compares the rules of `ensure` with those that a broker shows, which it may spell differently."""
+"""Gives a queue the rules of `ensure`. It compares them with those of a broker, which may spell them differently."""
+import logging
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from datetime import timedelta
 from typing import Any
+
+from . import _checks
+from ._errors import NO_QUEUE, TOPIC_EXISTS, KontikiError, is_forbidden
+from ._letters import letter_topic
+from ._transport import Request, Transport
 
 ONLY_AT_CREATION = ("replication_factor", "adopt")
 WORDS_FOR_NONE = {"rate": "unlimited", "key_rate": "unlimited", "unique_until": "off", "dead_letters": ""}
 UNIT_SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
+
+
+def ensure_queue(transport: Transport, name: str, rules: Mapping[str, object],
+                 read: Callable[[], Mapping[str, Any]]) -> None:
+    """`read` returns the queue's present rules."""
+    topic = transport.prefix + name
+    path = f"/api/queues/{topic}"
+    wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
+              else value for rule, value in rules.items()}
+    if isinstance(letters := rules.get("dead_letters"), str) and letters:
+        wanted["dead_letters"] = letter_topic(transport.prefix, letters)
+    if not transport.has_rules:
+        transport.call(Request("PATCH", path, wanted))
+        return
+    try:
+        found = read()
+    except KontikiError as error:
+        if error.code != NO_QUEUE:
+            raise
+        creation = Request("POST", "/api/queues", dict(wanted, name=topic))
+        if transport.call_unless(creation, TOPIC_EXISTS):
+            return
+        found = read()
+    needed = changed_rules(wanted, found)
+    changes = unset_rules(wanted, found) | needed
+    try:
+        if changes:
+            transport.call(Request("PATCH", path, changes))
+    except KontikiError as error:
+        if not is_forbidden(error) or any(rule != "keep_ms" or rule in found for rule in needed):
+            raise
+        if needed:
+            logging.getLogger("kontiki").warning(
+                "keep_ms of the queue %r stays as it is, because this user may neither read nor alter it. "
+                "To have it checked, allow describe-configs on the topic.", name)
+        if unset := [rule for rule in changes if rule not in needed]:
+            logging.getLogger("kontiki").warning(
+                "A job may still turn on %s in the queue %r, because this user may not alter it. To prevent that, "
+                "allow alter-configs on the topic.", " and ".join(unset), name)
 
 
 def changed_rules(wanted: Mapping[str, object], found: Mapping[str, Any]) -> dict[str, object]:

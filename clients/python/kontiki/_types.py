@@ -5,7 +5,7 @@ from typing import Any, Literal, NotRequired, TypedDict, get_args
 Priority = Literal["highest", "high", "normal", "low", "lowest"]
 PRIORITIES: tuple[Priority, ...] = get_args(Priority)
 When = Literal["accepted", "failed", "ended"]
-Why = Literal["delay", "backoff", "key", "key-limit", "transaction", "batch"]
+Why = Literal["delay", "backoff", "key", "key-limit", "transaction", "batch", "sleep", "signal", "children"]
 
 
 @dataclass(frozen=True)
@@ -121,6 +121,47 @@ class JobTry(TypedDict):
     error: str | None
 
 
+class StepInfo(TypedDict):
+    """A step, a wait or a call of a job. The job waits for those with the state `waiting`."""
+
+    kind: Literal["step", "cursor", "sleep", "signal", "call"]
+    name: str
+    state: Literal["done", "waiting", "timed_out", "failed"]
+    at_ms: int
+    value: NotRequired[Any]
+    until_ms: NotRequired[int]
+    is_failed: NotRequired[bool]
+    """A redrive repeats this step."""
+    count: NotRequired[int]
+    """The children of a call. It is the sum of the next three."""
+    accepted: NotRequired[int]
+    failed: NotRequired[int]
+    unfinished: NotRequired[int]
+
+
+class ParentInfo(TypedDict):
+    """The job that has called this one. `queue` has the client's prefix."""
+
+    queue: str
+    partition: int
+    offset: int | None
+    step: str | None
+    index: int
+
+
+class ChildInfo(TypedDict):
+    """A child of a call. `queue` has the client's prefix."""
+
+    index: int
+    queue: str
+    partition: int
+    offset: NotRequired[int]
+    state: Literal["accepted", "failed", "unfinished"]
+    result: NotRequired[Any]
+    cause: NotRequired[str]
+    error: NotRequired[str]
+
+
 class JobInfo(TypedDict):
     """A job as the broker shows it. Bytes that are not UTF-8 are in the field that ends with `_base64`."""
 
@@ -159,4 +200,7 @@ class JobInfo(TypedDict):
     history: list[JobTry] | None
     history_incomplete: bool | None
     letter: dict[str, Any] | None
+    steps: list[StepInfo] | None
+    """Those of an unfinished or dead job. Lists have None."""
+    parent: ParentInfo | None
     is_complete: NotRequired[Literal[False]]

@@ -86,6 +86,7 @@ class Worker:
         self._journal = Journal(name, on_error)
         self._handlers = Handlers(client._extensions)
         self._stop = Stop(_checks.seconds("grace", grace))
+        self._routes.link.stop = self._stop
         self._has_signals = signals
         self._has_run = False
 

@@ -1,11 +1,11 @@
-"""Spans of OpenTelemetry for adds and runs: `Client(urls, hooks=[Tracing()])`. It needs `opentelemetry-api`."""
+"""Spans for adds, runs and steps: `Client(urls, hooks=[Tracing()])`. It needs `opentelemetry-api`."""
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 from opentelemetry import context, propagate, trace
 
-from . import Adding, Hook, Job, Snooze, __version__
+from . import Adding, Hook, Job, Snooze, Suspended, __version__
 from ._job import ungrouped
 
 __all__ = ["Tracing"]
@@ -37,21 +37,28 @@ class Tracing(Hook):
         finally:
             context.detach(token)
 
+    def around_step(self, job: Job[Any], name: str) -> AbstractContextManager[object]:
+        return _recorded(f"step {name}", trace.SpanKind.INTERNAL, {"kontiki.step.name": name})
+
     def flush(self) -> None:
         if flush := getattr(trace.get_tracer_provider(), "force_flush", None):  # only the SDK has it
             flush()
 
 
-@contextmanager
-def _span(operation: str, kind: trace.SpanKind, queue: str, facts: Any) -> Iterator[None]:
+def _span(operation: str, kind: trace.SpanKind, queue: str, facts: Any) -> AbstractContextManager[None]:
     attributes = {"messaging.system.name": "kontiki", "messaging.destination.name": queue,
                   "messaging.operation.name": operation, "messaging.operation.type": operation, **facts}
-    with _tracer.start_as_current_span(f"{operation} {queue}", kind=kind, attributes=attributes,
+    return _recorded(f"{operation} {queue}", kind, attributes)
+
+
+@contextmanager
+def _recorded(name: str, kind: trace.SpanKind, attributes: Any) -> Iterator[None]:
+    with _tracer.start_as_current_span(name, kind=kind, attributes=attributes,
                                        record_exception=False, set_status_on_exception=False) as span:
         try:
             yield
         except BaseException as error:
-            if not isinstance(ungrouped(error), Snooze):
+            if not isinstance(ungrouped(error), (Snooze, Suspended)):
                 span.set_status(trace.StatusCode.ERROR)
                 span.set_attribute("error.type", type(error).__name__)
                 span.record_exception(error)

@@ -42,8 +42,11 @@ export class Unavailable extends KontikiError {
     }
 }
 
-/** The job has not ended within the timeout of `Queue.wait`. It stays in its queue. */
-export class WaitTimeout extends KontikiError {}
+/** The timeout of `Queue.wait` or `Job.waitFor` is over. After the first, the awaited job stays in its queue. */
+export class WaitTimeout extends KontikiError {
+    /** The name in `Job.waitFor`. */
+    declare readonly step?: string;
+}
 
 /** The job of `Queue.wait` has ended without being accepted. */
 export class JobFailed extends KontikiError {

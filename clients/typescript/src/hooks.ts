@@ -1,4 +1,4 @@
-// The application's code around each add and each run.
+// The application's code around each add, run and step.
 import { IS_ON_FAILURE, ON_FAILURE, ON_FAILURE_BYTES_MAX } from "./batch-fields.js";
 import type { Job } from "./job.js";
 import { headersIn, naming, packJob, type Added, type GivenJob, type PackedJob } from "./new-job.js";
@@ -15,19 +15,23 @@ export interface OutgoingJob {
  * of the add or of the handler. Otherwise the outcome of `next` counts, whatever the hook returns.
  */
 export interface Hook {
-    /** Runs once for each call of `add`, `addMany` or `addFlow`. */
+    /** Runs once for each call of `add`, `addMany` or `addFlow`, and for the children that a job adds to one queue. */
     aroundAdd?(queue: string, jobs: readonly OutgoingJob[], next: () => Promise<Added[]>): unknown;
-    /** Runs once for each try. `next` rejects with the handler's error, also with `Retry`, `Reject` and `Snooze`. */
+    /** Runs once for each try. `next` rejects with the handler's error, also with `Retry`, `Snooze` or `Suspended`. */
     aroundRun?(job: Job, next: () => Promise<unknown>): unknown;
+    /** Runs around the function of a step. A step that an earlier delivery has saved does not pass it. */
+    aroundStep?(job: Job, name: string, next: () => Promise<unknown>): unknown;
 }
 
 export function checkHooks(hooks: readonly Hook[]): Hook[] {
     const isHook = (hook?: Hook) => {
-        const kinds = [typeof hook?.aroundAdd, typeof hook?.aroundRun].filter((kind) => kind !== "undefined");
+        const kinds = [typeof hook?.aroundAdd, typeof hook?.aroundRun, typeof hook?.aroundStep].filter(
+            (kind) => kind !== "undefined",
+        );
         return kinds.length > 0 && kinds.every((kind) => kind === "function");
     };
     if (typeof hooks?.every === "function" && hooks.every(isHook)) return [...hooks];
-    throw new TypeError("hooks must be a list of objects with the method aroundAdd or aroundRun.");
+    throw new TypeError("hooks must be a list of objects with the method aroundAdd, aroundRun or aroundStep.");
 }
 
 /** Packs all jobs inside the hooks, so `send` gets none unless each has passed its checks. */

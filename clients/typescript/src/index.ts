@@ -11,6 +11,8 @@ export type { Logger } from "./logger.js";
 export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
 export { Queue } from "./queue.js";
 export type { ScheduleInfo, ScheduleOptions } from "./schedules.js";
+export { ChildFailed, StepRefused, Suspended, type ChildOutcome } from "./steps/errors.js";
+export type { CallOptions, Child, ChildInfo, ChildOptions, ParentInfo, StepInfo, Stored } from "./steps/types.js";
 export {
     Subscription,
     Topic,

@@ -6,6 +6,7 @@ import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./
 import { decode, decodeResult, parseExactly, parseObject } from "./json.js";
 import { LATE_LETTERS } from "./letters.js";
 import { STDERR } from "./logger.js";
+import { decodedSteps } from "./steps/shown.js";
 import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place } from "./types.js";
 import type { Watcher } from "./watcher.js";
@@ -27,8 +28,8 @@ export interface JobFilter {
     batch?: string;
     /** Lists the followers of this batch. */
     after?: string;
-    /** Lists the followers that still wait. It serves the state `waiting`. */
-    why?: "batch";
+    /** Lists the jobs that wait for this reason. It serves the state `waiting`. */
+    why?: "batch" | "sleep" | "signal" | "children";
     /** Reads each cut job by a further request, so that it has its `data` too. */
     whole?: boolean;
 }
@@ -79,7 +80,8 @@ export function lookupOf(queue: string, job: Place | string): Request {
 
 export function decoded(job: JobInfo): JobInfo {
     const value = job.name ? parseObject(job.value ?? "", parseExactly) : undefined;
-    return { ...job, ...(value && { data: value.data }), progress: decode(job.progress), result: decode(job.result) };
+    const values = { progress: decode(job.progress), result: decode(job.result), steps: decodedSteps(job.steps) };
+    return { ...job, ...(value && { data: value.data }), ...values };
 }
 
 export async function* pagesOf(

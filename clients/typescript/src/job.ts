@@ -2,10 +2,12 @@
 import type { Failure } from "./batches.js";
 import { brand } from "./brand.js";
 import { checkWaitOfVerdict } from "./checks.js";
+import { isLasting } from "./steps/errors.js";
+import type { Stepping } from "./steps/types.js";
 import type { Priority } from "./types.js";
 
 /** One try of a job. `Job<Mail>` declares the type of `data`, which is not checked at run time. */
-export interface Job<Data = unknown> {
+export interface Job<Data = unknown> extends Stepping {
     /** The id that the job was added with, or else `PARTITION-OFFSET`. It is the same in every try. */
     readonly id: string;
     /** `null` if the value does not have the form `{"name": ..., "data": ...}`. */
@@ -83,11 +85,16 @@ export class Snooze extends Error {
     }
 }
 
+/** @internal True if this end of a handler makes its job a dead letter at once. */
+export function rejects(error: unknown): boolean {
+    return error instanceof Reject || isLasting(error);
+}
+
 /** @internal An `AggregateError` counts as its first member if each of its members chooses a verdict. */
 export function ungrouped(error: unknown): unknown {
     if (!(error instanceof AggregateError) || !Array.isArray(error.errors)) return error;
     const members = error.errors.map(ungrouped);
-    const isVerdict = (one: unknown) => one instanceof Reject || one instanceof Retry || one instanceof Snooze;
+    const isVerdict = (one: unknown) => rejects(one) || one instanceof Retry || one instanceof Snooze;
     return members.length > 0 && members.every(isVerdict) ? members[0] : error;
 }
 

@@ -37,21 +37,24 @@ export interface LetterFilter {
 export interface RedriveOptions {
     /** Also runs the jobs whose `ttlMs` is over. */
     with_expired?: boolean;
+    /** Drops the steps of the jobs. Otherwise a job continues at its failed step. */
+    from_start?: boolean;
 }
 
 export function checkRedriveOptions(options: InBothCases<RedriveOptions>): RedriveOptions {
-    return checkLetterFilter(checkOptions(options, ["withExpired", "with_expired"]));
+    return checkLetterFilter(checkOptions(options, ["withExpired", "with_expired", "fromStart", "from_start"]));
 }
 
 export function checkLetterFilter(filter: InBothCases<LetterFilter & RedriveOptions>): LetterFilter & RedriveOptions {
     const given = inSnakeCase<LetterFilter & RedriveOptions>(filter, "options");
-    const { reason, error_contains, name, batch, after, with_expired } = checkOptions(given, [
+    const { reason, error_contains, name, batch, after, with_expired, from_start } = checkOptions(given, [
         "reason",
         "error_contains",
         "name",
         "batch",
         "after",
         "with_expired",
+        "from_start",
     ]);
     if (error_contains !== undefined) checkText("error_contains", error_contains);
     if (name !== undefined) checkText("name", name);
@@ -59,7 +62,8 @@ export function checkLetterFilter(filter: InBothCases<LetterFilter & RedriveOpti
     if (batch !== undefined) checkBatchName("batch", batch);
     if (after !== undefined) checkBatchName("after", after);
     if (with_expired !== undefined) checkFlag("withExpired", with_expired);
-    return { reason, error_contains, name, batch, after, with_expired };
+    if (from_start !== undefined) checkFlag("fromStart", from_start);
+    return { reason, error_contains, name, batch, after, with_expired, from_start };
 }
 
 /** The cluster's name for the rule `dead_letters`. A broker wants `dlq.` at its start. */

@@ -1,10 +1,11 @@
 // OpenTelemetry: the span of a job continues the trace of its add. It needs the package @opentelemetry/api.
 import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
-import type { Attributes, Context } from "@opentelemetry/api";
+import type { Attributes, Context, Span } from "@opentelemetry/api";
 
 import { firstLineOf } from "./engine/reason.js";
 import type { Hook } from "./hooks.js";
 import { Snooze, ungrouped } from "./job.js";
+import { Suspended } from "./steps/errors.js";
 
 /** Uses the global tracer provider and propagator: `new Client(urls, { hooks: [tracing()] })`. */
 export function tracing(): Hook {
@@ -30,10 +31,16 @@ export function tracing(): Hook {
                 signal.throwIfAborted(); // an aborted job has not succeeded, even if its handler returns
             });
         },
+        aroundStep(_, name, next) {
+            const span = trace
+                .getTracer("kontiki")
+                .startSpan(`step ${name}`, { attributes: { "kontiki.step.name": name } });
+            return recorded(span, context.active(), next);
+        },
     };
 }
 
-async function inSpan(
+function inSpan(
     operation: "send" | "process",
     queue: string,
     own: Attributes,
@@ -49,11 +56,15 @@ async function inSpan(
     };
     const kind = operation === "send" ? SpanKind.PRODUCER : SpanKind.CONSUMER;
     const span = trace.getTracer("kontiki").startSpan(`${operation} ${queue}`, { kind, attributes }, parent);
+    return recorded(span, parent, work);
+}
+
+async function recorded(span: Span, parent: Context, work: (active: Context) => Promise<unknown>): Promise<void> {
     const active = trace.setSpan(parent, span);
     try {
         await context.with(active, () => work(active));
     } catch (error) {
-        if (ungrouped(error) instanceof Snooze) throw error;
+        if (ungrouped(error) instanceof Snooze || error instanceof Suspended) throw error;
         const message = firstLineOf(error);
         span.setStatus({ code: SpanStatusCode.ERROR, message });
         span.setAttribute("error.type", error instanceof Error ? error.constructor.name : "_OTHER");

@@ -27,6 +27,8 @@ import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
 import { deleteSchedule, listSchedules, putSchedule, type ScheduleInfo, type ScheduleOptions } from "./schedules.js";
+import { listChildren, signalRequest } from "./steps/shown.js";
+import type { Child, ChildArguments, ChildInfo, ChildOptions } from "./steps/types.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 import type { Watcher } from "./watcher.js";
@@ -101,6 +103,39 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         const added = await this.#addWithHooks(jobs, "addWhole");
         if (jobs.at(-1)?.options.when !== "failed") return { name, batches, jobs: added, onFailure: null };
         return { name, batches, jobs: added.slice(0, -1), onFailure: added.at(-1)! };
+    }
+
+    /** Gives a child for `Job.callMany`, with the type of its result. It stores nothing. */
+    child<Name extends NameOf<Jobs>>(
+        name: Name,
+        ...rest: ChildArguments<Jobs, Name, ChildOptions>
+    ): Child<ResultOf<Jobs, Name>>;
+    child(name: string, data?: unknown, options: ChildOptions = {}): Child {
+        return { ...options, queue: this, name, data };
+    }
+
+    /**
+     * Stores the value for the job's `waitFor(name)`, also before the job waits. The same value again is no error.
+     *
+     * @throws {KontikiError} With status 404, the job is unknown. With 409, it has ended, its wait has timed out, or the
+     * signal has another value already.
+     */
+    async signal(job: Place | string, name: string, value?: unknown): Promise<void> {
+        await this.#transport.call(signalRequest(this.#topic, job, name, value));
+    }
+
+    /** Lists the children of an unfinished job's call, and reads further pages on demand. */
+    children(
+        job: Place | string,
+        step: string,
+        filter: { state?: ChildInfo["state"] } = {},
+    ): AsyncGenerator<ChildInfo> {
+        return listChildren(this.#transport, this.#topic, [job, step], filter);
+    }
+
+    /** @internal */
+    get route(): { caller: Caller; topic: string } {
+        return { caller: this.#transport, topic: this.#topic };
     }
 
     /** Counts the members of a batch. Gives `null` for an unknown or forgotten one. */

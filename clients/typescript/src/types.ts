@@ -1,4 +1,5 @@
 // Arguments and answers of `Queue`, with the field names of the HTTP API.
+import type { ParentInfo, SavedStep, StepInfo } from "./steps/types.js";
 
 /** The place of a job in its queue. Unlike an id, it never names another job. */
 export interface Place {
@@ -94,6 +95,9 @@ export interface TakenMessage extends Message {
     batch?: string;
     after?: string;
     when?: When | null;
+    has_steps?: boolean;
+    /** @internal It is missing if the steps are too large for the take. */
+    steps?: SavedStep[];
 }
 
 /** One try of a job. */
@@ -112,7 +116,7 @@ export interface JobInfo extends Message {
     id: string | null;
     state: "ready" | "locked" | "waiting" | "dead" | "finished";
     outcome: "accepted" | "cancelled" | "dropped" | "redriven-or-dropped" | null;
-    why: "delay" | "backoff" | "key" | "key-limit" | "transaction" | "batch" | null;
+    why: "delay" | "backoff" | "key" | "key-limit" | "transaction" | "batch" | "sleep" | "signal" | "children" | null;
     age_ms: number;
     due_ms: number | null;
     delivery_count: number | null;
@@ -147,6 +151,9 @@ export interface JobInfo extends Message {
     /** The time of the acceptance, if the queue has stored a result. */
     ended_ms?: number | null;
     letter: (Place & { topic: string }) | null;
+    /** Those of an unfinished or dead job. Lists have `null`. */
+    steps: StepInfo[] | null;
+    parent: ParentInfo | null;
     /** The letter of this dead job has not arrived yet. */
     is_complete?: false;
 }

@@ -111,7 +111,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
                 ? defaultPatienceMs(plan.group !== undefined)
                 : checkMs("unknownNameWaitMs", unknownNameWaitMs),
         );
-        this.#handlers = new Handlers(log, unknownNames, (queue) => client.queue(queue).followed, client.hooks);
+        this.#handlers = new Handlers(log, unknownNames, (queue) => client.queue(queue), client.hooks);
         this.#runner = new Runner(plan, settings, this.#handlers, log);
         this.#isFake = client.isFake;
     }

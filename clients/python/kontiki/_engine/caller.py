@@ -6,12 +6,13 @@ from dataclasses import dataclass
 from typing import Any
 
 from .._encoder import Encoder, bounded_json
-from .._errors import KontikiError
-from .._job import Job, Snooze, ungrouped
+from .._errors import KontikiError, LockLost
+from .._job import Job, Snooze, failed_step_of, ungrouped
+from .._steps.errors import NOT_HOLDER, STEPS_LOST
 from .coroutines import Coroutines
 from .handlers import Handler, Handlers
 from .reasons import reason_of, summary_of
-from .verdict import ACCEPT, DROP_RESULT, GIVE_BACK, RESULT_BYTES_MAX, Verdict, snooze, without_result
+from .verdict import ACCEPT, DROP_RESULT, GIVE_BACK, KEEP_PLACE, RESULT_BYTES_MAX, Verdict, snooze, without_result
 
 
 class NotBegun(Exception):
@@ -42,6 +43,8 @@ class Caller:
             return self.handlers.call(handler, job, lambda awaitable: self.coroutines.run(job, lambda: awaitable))
 
         try:
+            if job._hold.message.get("has_steps"):
+                job._hold.steps_of(job)  # it may block, and no handler may start without its steps
             result = self.coroutines.run(job, start) if handler.is_async else start()
         except NotBegun:
             return GIVE_BACK
@@ -60,9 +63,14 @@ class Caller:
             return snooze(error.wait, error.reason)
         if job.aborted.is_set():
             return GIVE_BACK  # the abort was reported, and has chosen the real verdict
+        if (steps := job._hold.steps) is not None and steps.verdict is not None:
+            return Verdict("wait", waits=steps.verdict) if steps.verdict else KEEP_PLACE
+        if isinstance(error, LockLost) and error.code in (NOT_HOLDER, STEPS_LOST):
+            on_failure(error, GIVE_BACK)
+            return GIVE_BACK
         if isinstance(error, asyncio.CancelledError) and self.is_stopping():
             return GIVE_BACK  # asyncio.run cancels all tasks at its end
-        verdict = handler.failure(job, reason_of(error), error)
+        verdict = handler.failure(job, reason_of(error), error)._replace(failed_step=failed_step_of(error))
         on_failure(error, verdict)
         return verdict
 

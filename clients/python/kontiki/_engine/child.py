@@ -10,9 +10,9 @@ from contextlib import suppress
 from multiprocessing.connection import Connection
 from typing import Any
 
-from .._batch_results import Get
 from .._child_import import CHILD_NAME
 from .._errors import Aborted
+from .._job import Job
 from .._time import clock
 from . import child_main
 from .handlers import Handlers
@@ -66,8 +66,9 @@ class Child:
 
     def __init__(self, start_method: str, lock: threading.Lock, handlers: Handlers, max_memory: int | None) -> None:
         self.jobs = 0
+        self.job: Job[Any] | None = None  # the parent's copy of the running one
         self._lock = lock
-        # From the child's first question for results on, a thread owns the line, and closes it.
+        # From the child's first question on, a thread owns the line, and closes it.
         self._has_answering_thread = False
         self._has_fork_server = start_method == "forkserver"
         context: Any = multiprocessing.get_context(start_method)
@@ -101,14 +102,13 @@ class Child:
         with suppress(ConnectionError):  # `receive` notices the child's end
             self._pipe.send(message)
 
-    def receive(self, gives_up: Callable[[], bool], read_results: Get | None = None) -> Any:
+    def receive(self, gives_up: Callable[[], bool]) -> Any:
         """Returns None if the child has ended, or once `gives_up` is true."""
         while self._pipe_number not in (events := dict(self._poll.poll(POLL_MS))):
             if events:
                 self._poll.unregister(self._line)
-                if read_results is not None and not events[self._line.fileno()] & select.POLLHUP:
-                    threading.Thread(target=self._answer, args=(read_results,), name="kontiki-results",
-                                     daemon=True).start()
+                if not events[self._line.fileno()] & select.POLLHUP:
+                    threading.Thread(target=self._answer, name="kontiki-line", daemon=True).start()
                     self._has_answering_thread = True
             if gives_up() or not self.is_alive():  # a process that it has forked may keep the pipe open
                 return None
@@ -155,8 +155,8 @@ class Child:
         with self._lock:
             self._close_pipes()
 
-    def _answer(self, read_results: Get) -> None:
-        answer_questions(self._line, read_results)
+    def _answer(self) -> None:
+        answer_questions(self._line, lambda: self.job)
         with self._lock:
             _parent_ends.discard(self._line)
             self._line.close()

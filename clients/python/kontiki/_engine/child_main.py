@@ -2,7 +2,7 @@
 
 The child sends READY. Then it gets a job's message, and answers with an Answer, until it gets None.
 For an abort the parent sends the reason, and then SIGUSR1. An aborted child gets no further job.
-The results of batches have a line of their own.
+Steps and the results of batches have a line of their own.
 """
 import os
 import pickle
@@ -111,7 +111,7 @@ def _serve(pipe: Connection, asking: Asking, progress: ProgressCell, max_memory:
             errors: list[PackedError] = []
             job = job_in(message, is_last_try)
             job._progress.send = progress.write
-            job._members.read = asking.read_results
+            job._members.read, job._hold.link = asking.read_results, asking
             verdict = caller.call(job, keeps_result, lambda: True,
                                   lambda error, _: errors.append(PackedError.of(error)))
             job._progress.send = None  # a thread that the handler has left must not report for the next job

@@ -103,9 +103,10 @@ class Children:
             job._progress.text = child.progress.read() or job._progress.text
             return job.aborted.is_set()
 
+        child.job = job
         child.progress.write("")
         child.send((lease.message, job.is_last_try, lease.keeps_result))  # pickle cannot nest data as deeply as JSON
-        answer: Answer | None = child.receive(watch, job._members.read)
+        answer: Answer | None = child.receive(watch)
         if job.abort_reason is not None:
             if answer is None:
                 child.abort(job.abort_reason, clock() + ABORT_SECONDS)
@@ -117,6 +118,7 @@ class Children:
             return Outcome(handler.failure(job, str(crash)), crash)
         if answer.stops_worker:
             self._stop.begin()
+        child.job = None
         child.jobs += 1
         lease.times_out_at = math.inf  # the child's exit is no part of the job
         if answer.is_too_large or child.jobs == self._options.max_jobs:

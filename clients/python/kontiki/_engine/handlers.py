@@ -9,7 +9,7 @@ from typing import Any
 
 from .. import _checks
 from .._hooks import Extensions, surrounded
-from .._job import Job, Reject, Retry, running_job
+from .._job import Job, Retry, rejects, running_job
 from .._limits import Limits
 from .._time import Duration, Wait
 from .journal import logger
@@ -41,7 +41,7 @@ class Handler:
 
     def failure(self, job: Job[Any], reason: str, error: BaseException | None = None) -> Verdict:
         """Without an error it calls no function of the application, so the loop may use it."""
-        if isinstance(error, Reject) or self.is_last_try(job):
+        if rejects(error) or self.is_last_try(job):
             return failure(reason, is_last=True)
         return failure(reason, is_last=False, wait=error.wait if isinstance(error, Retry) else self._wait(job, error))
 
@@ -85,18 +85,19 @@ class Handlers:
 
     def call(self, handler: Handler, job: Job[Any], finish: Callable[[Awaitable[object]], object]) -> object:
         """Returns the handler's result. `finish` waits for a result that is awaitable."""
-        with self._running(job):
+        with self._running(job), job._hold:
             result = _call_in_this_process(handler, job)
-            return finish(result) if result is not None and inspect.isawaitable(result) else result
+            return finish(_awaited(job, result)) if result is not None and inspect.isawaitable(result) else result
 
     async def call_async(self, handler: Handler, job: Job[Any]) -> object:
         with self._running(job):
-            result = handler.function(job)
-            return await result if inspect.isawaitable(result) else result
+            async with job._hold:
+                result = handler.function(job)
+                return await result if inspect.isawaitable(result) else result
 
     @contextmanager
     def _running(self, job: Job[Any]) -> Iterator[None]:
-        job._progress.encoder = self.encoder
+        job._progress.encoder, job._hold.hooks = self.encoder, self.hooks
         if job.name is not None:
             object.__setattr__(job, "data", self.encoder.decode(job.data))
         token = running_job.set(job)
@@ -105,6 +106,11 @@ class Handlers:
                 yield
         finally:
             running_job.reset(token)
+
+
+async def _awaited(job: Job[Any], result: Awaitable[object]) -> object:
+    async with job._hold:
+        return await result
 
 
 def _call_in_this_process(handler: Handler, job: Job[Any]) -> object:

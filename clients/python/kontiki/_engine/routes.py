@@ -8,6 +8,7 @@ from .._adder import BYTES_MAX
 from .._batch_results import getter_of
 from .._errors import NO_GROUP, KontikiError, error_in
 from .._job import job_in
+from .._steps.link import BrokerLink
 from .._time import clock
 from .._transport import Answer, Request, Transport
 from .lease import Lease
@@ -66,6 +67,7 @@ class Routes:
         self.group = group
         self.names = [queue.partition(":")[0] for queue in queues]
         self.backoff = transport.new_backoff()  # of takes
+        self.link = BrokerLink(transport)
         self._transport = transport
         self._read_results = getter_of(transport)
         self._prefix = transport.prefix
@@ -120,6 +122,10 @@ class Routes:
     def settle(self, verdicts: Sequence[tuple[Lease, Verdict]], timeout: float) -> Reply:
         """The verdicts are of one queue, and differ only in their own fields."""
         first = verdicts[0][1]
+        if first.kind == "wait":
+            [(lease, _)] = verdicts
+            wait = {"receipt": lease.receipt, "action": "wait", "for": first.waits}
+            return _reply(clock(), self._post(f"/queues/{self._prefix}{lease.job.queue}/steps", wait, timeout), [lease])
         action = first.kind.replace("_", "-") + (f"?wait={first.wait}" if first.wait else "")
         body: dict[str, object] = {"receipts": [_entry(lease, verdict.own_fields) for lease, verdict in verdicts]}
         if first.reason:
@@ -146,7 +152,7 @@ class Routes:
         path = f"{route}{ask.query}{self._lock}{self._taker}"
         reply = _reply(clock(), self._post(path, body, ask.wait_ms / 1000 + self._take_timeout), sent)
         for lease in reply.taken:
-            lease.job._members.read = self._read_results
+            lease.job._members.read, lease.job._hold.link = self._read_results, self.link
         return reply
 
     def _post(self, path: str, body: object, timeout: float) -> Answer:
@@ -154,6 +160,7 @@ class Routes:
         # The rest of the worker knows only the application's names.
         for message in answer.fields.get("messages", ()):
             message["topic"] = message["topic"].removeprefix(self._prefix)
+            message["keeps_steps"] = answer.fields.get("keeps_steps")
         return answer
 
     def _path_of(self, lease: Lease) -> str:

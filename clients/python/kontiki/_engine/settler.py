@@ -6,13 +6,14 @@ from functools import partial
 from typing import NamedTuple
 
 from .._errors import KontikiError, is_final
+from .._steps.errors import NOT_HOLDER, is_refusal
 from .._time import clock
 from .._transport import SLOW_LINK_BYTES_PER_SECOND
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import Ask, Reply, Routes, batches
-from .verdict import Verdict, without_result
+from .verdict import Verdict, failure, without_result
 
 REQUESTS_USUAL = 2
 SLOW_SECONDS = 0.05
@@ -50,7 +51,10 @@ class Settler:
         """Only the first verdict of a lease counts."""
         if not lease.is_decided:
             lease.is_decided = True
-            self._new.append(Entry(lease, verdict))
+            if verdict.kind == "wait":
+                self._send_alone([Entry(lease, verdict)])
+            else:
+                self._new.append(Entry(lease, verdict))
 
     def portable(self) -> list[Entry]:
         """Returns the oldest new verdicts that one take can carry. A stuck job's verdict frees no slot."""
@@ -80,7 +84,7 @@ class Settler:
         for entry in entries:
             lease, verdict = entry.lease, entry.verdict
             shared = lease.job.queue, verdict.kind, verdict.reason, verdict.wait
-            groups[lease if entry.goes_alone else shared].append(entry)
+            groups[lease if entry.goes_alone or verdict.kind == "wait" else shared].append(entry)
         for group in groups.values():
             for batch in batches(group, Entry.text):
                 size = sum(len(entry.verdict.result or "") for entry in batch)
@@ -100,6 +104,13 @@ class Settler:
         settled = []
         for lease, verdict, timeout, _ in entries:
             error = reply.refused.get(lease.receipt)
+            if error is not None and verdict.kind == "wait":
+                if is_refusal(error):
+                    self.reporter.report(error, lease, rejection := failure(str(error), is_last=True))
+                    self._failed.append(Entry(lease, rejection))
+                    continue
+                if error.code == NOT_HOLDER:  # an earlier attempt may have given the job back
+                    error = None
             if error is not None and error.status in (400, 413):  # such as by a proxy's bound
                 if simpler := verdict if len(entries) > 1 else self._without_result(lease, verdict, error):
                     self._failed.append(Entry(lease, simpler, goes_alone=True))

@@ -1,5 +1,5 @@
 """A worker's answer for one try of a job, within the broker's bounds."""
-from typing import Literal, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from .._checks import WAIT_DAYS_MAX
 
@@ -13,12 +13,14 @@ RESULT_BYTES_MAX = 256 * 1024
 
 
 class Verdict(NamedTuple):
-    kind: Literal["accept", "release", "give_back", "reject"]
+    kind: Literal["accept", "release", "give_back", "reject", "wait"]
     reason: str | None = None
     wait_ms: int | None = None
     result: str | None = None
     result_error: str | None = None
     keep_place: bool = False
+    failed_step: dict[str, str] | None = None  # a redrive repeats it
+    waits: list[dict[str, Any]] | None = None  # for the kind "wait", which has a request of its own
 
     @property
     def wait(self) -> str | None:
@@ -27,7 +29,8 @@ class Verdict(NamedTuple):
     @property
     def own_fields(self) -> dict[str, object]:
         """The fields that the receipts of a request cannot share."""
-        fields = ("result", self.result), ("result_error", self.result_error), ("keep_place", self.keep_place)
+        fields = (("result", self.result), ("result_error", self.result_error), ("keep_place", self.keep_place),
+                  ("failed_step", self.failed_step))
         return {name: value for name, value in fields if value}
 
 

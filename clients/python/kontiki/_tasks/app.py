@@ -1,7 +1,7 @@
 """Tasks without a framework."""
 import copy
 import inspect
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import update_wrapper
@@ -9,10 +9,12 @@ from typing import Any, Generic, ParamSpec, Self, TypedDict, TypeVar, Unpack, ca
 
 from .._client import Client
 from .._engine.handlers import Backoff
+from .._errors import KontikiError
 from .._flow import Flow, Plan, Step, job_of_flow, plan_flow
-from .._job import Job
+from .._job import Job, current_job
 from .._new_job import Added, NewJob
 from .._queue import Queue
+from .._steps.children import TaskJob
 from .._time import Duration, Wait
 from .._types import Priority, QueueRules, When
 from .._worker import Worker
@@ -21,7 +23,8 @@ from .queues import Queues, default_urls
 from .spec import TaskSpec, arguments_of, signature_of
 
 Arguments = ParamSpec("Arguments")
-Result = TypeVar("Result")
+Result = TypeVar("Result", covariant=True)
+Value = TypeVar("Value")
 
 
 class AddOptions(TypedDict, total=False):
@@ -82,9 +85,52 @@ class Task(Generic[Arguments, Result]):
         """Like `add`, without blocking the event loop."""
         return await self.queue.add_async(**cast(Any, self._job(args, kwargs)))
 
-    def job(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> NewJob:
-        """Returns such a job for `add_flow` or `add_many`. It stores nothing."""
+    @overload
+    def job(self: "Task[Arguments, Coroutine[Any, Any, Value]]", /, *args: Arguments.args,
+            **kwargs: Arguments.kwargs) -> TaskJob[Value]:
+        ...
+
+    @overload
+    def job(self: "Task[Arguments, Value]", /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> TaskJob[Value]:
+        ...
+
+    def job(self, /, *args: Any, **kwargs: Any) -> Any:
+        """Returns such a job for `add_flow`, `add_many` or `Job.call_many`. It stores nothing."""
         return {**self._job(args, kwargs), "queue": self._spec.queue}
+
+    @overload
+    def call(self: "Task[Arguments, Coroutine[Any, Any, Value]]", step: str, /, *args: Arguments.args,
+             **kwargs: Arguments.kwargs) -> Value:
+        ...
+
+    @overload
+    def call(self, step: str, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
+        ...
+
+    def call(self, step: str, /, *args: Any, **kwargs: Any) -> Any:
+        """Like `Job.call`: runs such a job as a child of the running one, and returns its result."""
+        return self._parent().call_many(step, [self._child(args, kwargs)])[0]
+
+    @overload
+    async def call_async(self: "Task[Arguments, Coroutine[Any, Any, Value]]", step: str, /, *args: Arguments.args,
+                         **kwargs: Arguments.kwargs) -> Value:
+        ...
+
+    @overload
+    async def call_async(self, step: str, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
+        ...
+
+    async def call_async(self, step: str, /, *args: Any, **kwargs: Any) -> Any:
+        """Like `call`, without blocking the event loop."""
+        return (await self._parent().call_many_async(step, [self._child(args, kwargs)]))[0]
+
+    def _parent(self) -> Job[Any]:
+        if (job := current_job()) is None:
+            raise KontikiError(f"Only a running job can call the task {self.name!r}. Elsewhere, use add().")
+        return job
+
+    def _child(self, args: Any, kwargs: Any) -> NewJob:
+        return cast(NewJob, {**self._job(args, kwargs), "queue": self.queue})
 
     def _job(self, args: Any, kwargs: Any) -> NewJob:
         try:
@@ -95,11 +141,13 @@ class Task(Generic[Arguments, Result]):
 
     def _run(self, job: Job[Any]) -> Any:
         args, kwargs = arguments_of(job)
+        job._hold.declare = self._app._declare_known
         with fresh_connections(job) if self._app._cares_for_django else nullcontext():
             return self._function(*args, **kwargs)
 
     async def _run_async(self, job: Job[Any]) -> object:
         args, kwargs = arguments_of(job)
+        job._hold.declare = self._app._declare_known
         async with own_connections() if self._app._cares_for_django else nullcontext():
             return await cast(Any, self._function)(*args, **kwargs)
 
@@ -190,6 +238,10 @@ class App:
         if (name := next((job["queue"] for job in plan.jobs if "queue" in job), None)) is None:
             raise TypeError("No job of the flow names a queue. Make the jobs with task.job(...).")
         return self._queues.queue(name)
+
+    def _declare_known(self, name: str) -> None:
+        if not self._queues.is_declared(name) and name in self._queue_names():
+            self._queues.declare(name)
 
     def _queue_names(self) -> list[str]:
         return sorted({task._spec.queue for task in self._tasks.values()} | set(self._queues.rules))

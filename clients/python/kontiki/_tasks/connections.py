@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from .._job import Job
+from .._steps.errors import refusal
 
 
 def has_django() -> bool:
@@ -30,6 +31,7 @@ def check_pools() -> None:
 @contextmanager
 def fresh_connections(job: Job[Any]) -> Iterator[None]:
     from django.db import close_old_connections, connections, reset_queries
+    job._hold.check = _refuse_step_in_transaction
     close_old_connections()
     # Without CONN_HEALTH_CHECKS, Django notices a restart of the database only by a failed query.
     for connection in connections.all(initialized_only=True):
@@ -58,6 +60,13 @@ async def own_connections() -> AsyncIterator[None]:
             yield
         finally:
             await sync_to_async(connections.close_all)()
+
+
+def _refuse_step_in_transaction() -> None:
+    from django.db import connections
+    if any(connection.in_atomic_block for connection in connections.all(initialized_only=True)):
+        raise refusal("A step is inside transaction.atomic(). A rollback would undo its work, and the step would stay "
+                      "saved. Put the transaction inside the step's function.")
 
 
 def _unwrap(connection: Any, wrapper: object) -> None:

@@ -33,6 +33,9 @@ class QueueOfTasks(Queue):
         super().__init__(client._transport, client._adder, name, client._extensions, client._watchers)
         self._queues = queues
 
+    def _declare(self) -> None:
+        self._queues.declare(self.name)
+
     def _store(self, jobs: list[PackedJob]) -> list[Added]:
         with self._queues.noting_refusals(self.name):
             self._queues.declare(self.name)

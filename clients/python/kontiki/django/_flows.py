@@ -11,8 +11,9 @@ from django.tasks.base import TaskError
 
 from .._flow import REASON_OF_DEAD_FOLLOWER, Plan, plan_flow
 from .._new_job import NewJob
+from .._steps.children import Child
 from ._backend import Backend
-from ._results import AnyResult, AnyTask, new_result, update
+from ._results import AnyResult, AnyTask, new_result, update, value_of_member
 from ._using import options_in
 
 
@@ -23,6 +24,16 @@ class TaskCall:
     task: AnyTask
     args: tuple[Any, ...]
     kwargs: dict[str, Any]
+
+    def _as_child(self) -> Child:
+        """The call stores a child at once, so it does not pass the outbox."""
+        backend = self.task.get_backend()
+        if not isinstance(backend, Backend):
+            raise ValueError(f"A child needs 'kontiki.django.Backend', unlike the backend {self.task.backend!r}.")
+        job, _ = backend._prepare(self.task, self.args, self.kwargs)
+        del job["token"]
+        queue = backend._options.queues.queue(self.task.queue_name)
+        return Child(job, queue.name, queue._topic, queue._declare, value_of_member)
 
 
 @dataclass(frozen=True)
@@ -36,7 +47,7 @@ class TaskFlow:
 
 
 def job(task: AnyTask, /, *args: Any, **kwargs: Any) -> TaskCall:
-    """Returns a job for `add_flow`. It stores nothing."""
+    """Returns a job for `add_flow` or `Job.call_many`. It stores nothing."""
     if not isinstance(task, Task):
         raise TypeError(f"job() takes one of Django's tasks first, not {type(task).__name__}.")
     return TaskCall(task, args, kwargs)

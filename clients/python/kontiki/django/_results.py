@@ -64,7 +64,7 @@ def worker_ids(attempts: int, last: str | None) -> list[str]:
 
 
 def value_of_member(id: str, stored: Any) -> object:
-    """For `Job.results`. A task stores its value with its times. A result of another worker stays as it is."""
+    """For members and children. A task stores its value with its times. Another worker's result stays as it is."""
     if not isinstance(stored, dict) or not stored.keys() >= {"started_at", "finished_at", "worker"}:
         return stored
     if "value" not in stored:

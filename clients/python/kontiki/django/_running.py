@@ -22,8 +22,9 @@ from .._encoder import bounded_json
 from .._engine.journal import logger, subject_of
 from .._engine.reasons import trace_of
 from .._engine.verdict import REASON_BYTES_MAX, RESULT_BYTES_MAX
-from .._errors import HandlerTimeout
-from .._job import Job, Reject, Snooze, ungrouped
+from .._errors import HandlerTimeout, LockLost
+from .._job import Job, Snooze, rejects, ungrouped
+from .._steps.errors import Suspended
 from .._tasks.connections import check_pools, fresh_connections, own_connections
 from .._tasks.spec import arguments_of, signature_of
 from .._worker import Worker
@@ -129,8 +130,9 @@ class Attempt:
         """A task that will run again has not finished."""
         error = self._job.abort_reason or ungrouped(error)
         error.add_note(CLASS_NOTE + self._note(error).exception_class_path)
-        has_failed = isinstance(error, HandlerTimeout) if self._job.abort_reason else not isinstance(error, Snooze)
-        if isinstance(error, Reject) or (has_failed and self._job.is_last_try):
+        has_failed = (isinstance(error, HandlerTimeout) if self._job.abort_reason
+                      else not isinstance(error, (LockLost, Snooze, Suspended)))
+        if rejects(error) or (has_failed and self._job.is_last_try):
             self._finish(status=TaskResultStatus.FAILED)
 
     def _note(self, error: BaseException) -> TaskError:
@@ -150,7 +152,8 @@ def _run(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
         with fresh_connections(job):
             attempt = Attempt(backend, task, job)
             try:
-                value = attempt.call()
+                with job._hold:
+                    value = attempt.call()
                 _outbox.await_own_members(job)
             except BaseException as error:
                 attempt.fail(error)
@@ -165,7 +168,8 @@ async def _run_async(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
     async with own_connections():
         attempt = await sync_to_async(Attempt)(backend, task, job)
         try:
-            value = await attempt.call()
+            async with job._hold:
+                value = await attempt.call()
             if job.batch is not None:
                 await sync_to_async(_outbox.await_own_members)(job)
         except BaseException as error:

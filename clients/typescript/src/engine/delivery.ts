@@ -5,8 +5,12 @@ import { KontikiError } from "../errors.js";
 import type { Job } from "../job.js";
 import { encode, parseExactly, parseObject, roundingError } from "../json.js";
 import { limitIn, type Limits } from "../limits.js";
+import type { Link } from "../steps/link.js";
+import { Steps } from "../steps/steps.js";
+import type { CallOptions, Child, SavedStep, Timeout } from "../steps/types.js";
 import { RESERVED_HEADER, type Priority, type TakenMessage } from "../types.js";
 import { expiryOf } from "./expiry.js";
+import { KEEP_PLACE, type Verdict } from "./verdict.js";
 
 export const PROGRESS_BYTES_MAX = 1024;
 
@@ -32,9 +36,13 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     allowsFailures?: boolean;
     role?: "afterEmptyStep" | "onFailure";
     keepsResult: boolean;
+    /** Only a job that may have steps has it. */
+    receipt?: string;
+    /** Steps that were too large for the take are "unread". */
+    steps?: SavedStep[] | "unread";
 }
 
-export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix = ""): Delivery {
+export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix = "", keepsSteps = false): Delivery {
     let id, uniqueId, headers: Delivery["headers"], limits: Limits | undefined, role: Delivery["role"];
     for (const header of message.headers) {
         const { name, value } = header;
@@ -70,6 +78,8 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
         allowsFailures: message.when === "failed" || message.when === "ended",
         role,
         keepsResult,
+        receipt: keepsSteps ? message.receipt : undefined,
+        steps: message.steps ?? (message.has_steps ? "unread" : undefined),
     };
 }
 
@@ -77,6 +87,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
 interface Host {
     find(name: string | null): { tries: number };
     followedIn(queue: string): Followed;
+    linkOf(job: Job): Link;
 }
 
 export class DeliveredJob implements Job {
@@ -98,6 +109,11 @@ export class DeliveredJob implements Job {
     readonly #role: Delivery["role"];
     readonly #host: Host;
     readonly #onProgress?: (text: string) => void;
+    readonly #receipt?: string;
+    readonly #saved: Delivery["steps"];
+    #madeSteps?: Steps;
+    /** No handler runs the job. That also holds for the copies that listeners get, which show no progress. */
+    #isOver: boolean;
     #tooLarge?: bigint;
     #controller?: AbortController; // made on demand, because it is costly
 
@@ -120,6 +136,72 @@ export class DeliveredJob implements Job {
         this.#role = delivery.role;
         this.#host = handlers;
         this.#onProgress = onProgress;
+        this.#receipt = delivery.receipt;
+        this.#saved = delivery.steps;
+        this.#isOver = onProgress === undefined;
+    }
+
+    get step(): Job["step"] {
+        return (name, work) => this.#steps.step(name, work) as Promise<never>;
+    }
+
+    get sleep(): Job["sleep"] {
+        return (name, waitMs) => this.#steps.sleep(name, waitMs);
+    }
+
+    get waitFor(): Job["waitFor"] {
+        return (name, options) => this.#steps.waitFor(name, options) as Promise<never>;
+    }
+
+    get cursor(): unknown {
+        return this.#steps.cursor;
+    }
+
+    get saveCursor(): Job["saveCursor"] {
+        return (value) => this.#steps.saveCursor(value);
+    }
+
+    get call(): Job["call"] {
+        return (step: string, queue: Child["queue"], name: string, data?: unknown, options: CallOptions = {}) => {
+            const { timeoutMs, ...own } = options;
+            return this.#steps.call(step, [{ ...own, queue, name, data }], { timeoutMs }, ([only]) => only as never);
+        };
+    }
+
+    get callMany(): Job["callMany"] {
+        return (step: string, children: Iterable<Child>, options: Timeout = {}) =>
+            this.#steps.call(step, children, options, (all) => all as never);
+    }
+
+    /** They are made on demand, so a job without steps pays little. */
+    get #steps(): Steps {
+        if (this.#madeSteps) return this.#madeSteps;
+        if (this.#isOver) throw new KontikiError("The handler of this job has ended. Let it await its steps.");
+        if (this.#receipt === undefined) {
+            const needs =
+                "They need a queue, not a subscription, and brokers that have all finished their upgrade to 0.8.";
+            throw new KontikiError(`This job cannot have steps. ${needs}`);
+        }
+        const saved = this.#saved === "unread" ? [] : this.#saved;
+        return (this.#madeSteps = new Steps(this, this.#host.linkOf(this), this.#receipt, saved));
+    }
+
+    /** No handler may start before this has ended. */
+    static readSteps(job: DeliveredJob): Promise<void> | undefined {
+        return job.#saved === "unread" ? job.#steps.read() : undefined;
+    }
+
+    /** The first call waits for the running steps. It rejects if another end than the handler's counts. */
+    static end(job: DeliveredJob, failure?: { error: unknown }): Promise<void> | undefined {
+        if (job.#isOver) return undefined;
+        job.#isOver = true;
+        return job.#madeSteps?.end(failure);
+    }
+
+    /** Gives the verdict of a handler that has unwound for a wait or a stop. */
+    static suspension(job: DeliveredJob): Verdict | undefined {
+        const waits = job.#madeSteps?.verdict;
+        return waits && (waits.length > 0 ? { kind: "wait", waits } : KEEP_PLACE);
     }
 
     get results(): Job["results"] {

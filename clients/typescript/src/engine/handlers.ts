@@ -4,9 +4,12 @@ import type { Followed } from "../batches.js";
 import { checkWait } from "../checks.js";
 import { KontikiError } from "../errors.js";
 import { around, type Hook } from "../hooks.js";
-import { Reject, Retry, Snooze, ungrouped, type Job } from "../job.js";
+import { Reject, rejects, Retry, Snooze, ungrouped, type Job } from "../job.js";
 import { encode } from "../json.js";
-import { ResultLost, UnknownName } from "../worker-errors.js";
+import type { Queue } from "../queue.js";
+import { failedStepOf, NOT_HOLDER, STEPS_LOST } from "../steps/errors.js";
+import type { Link } from "../steps/link.js";
+import { LockLost, ResultLost, UnknownName } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import { firstLineOf, reasonOf } from "./reason.js";
 import { waitOfUnknownJob, type UnknownNames } from "./unknown-names.js";
@@ -32,6 +35,8 @@ export interface Handler {
 
 /** Runs the application's functions on its own thread, and turns their ends into verdicts. */
 export class Handlers {
+    /** The next step that is not saved gives its job back. */
+    isStopping = false;
     readonly #byName = new Map<string | null, Handler>();
     readonly #missing: Handler = { work: (job) => this.#refuse(job), tries: Infinity, timeoutMs: Infinity };
     readonly #hooks: Hook[];
@@ -39,14 +44,23 @@ export class Handlers {
     constructor(
         private readonly log: WorkerLog,
         private readonly unknownNames: UnknownNames,
-        readonly followedIn: (queue: string) => Followed,
-        hooks: Hook[] = [],
+        private readonly queueOf: (name: string) => Queue,
+        private readonly allHooks: Hook[] = [],
     ) {
-        this.#hooks = hooks.filter((hook) => hook.aroundRun !== undefined);
+        this.#hooks = allHooks.filter((hook) => hook.aroundRun !== undefined);
     }
 
     get isEmpty(): boolean {
         return this.#byName.size === 0;
+    }
+
+    followedIn(queue: string): Followed {
+        return this.queueOf(queue).followed;
+    }
+
+    linkOf(job: Job): Link {
+        const report = (error: KontikiError) => this.log.report(error, job);
+        return { ...this.queueOf(job.queue).route, hooks: this.allHooks, isStopping: () => this.isStopping, report };
     }
 
     add(name: string, handler: Handler): void {
@@ -62,7 +76,7 @@ export class Handlers {
             around(
                 this.#hooks,
                 (hook, next) => hook.aroundRun?.(job, next),
-                () => work(job),
+                () => toItsEnd(work, job as DeliveredJob),
             );
         this.#byName.set(name, this.#hooks.length > 0 ? { ...handler, work: withHooks } : handler);
     }
@@ -76,19 +90,31 @@ export class Handlers {
         if (job.isLastTry && job.attempt < tries && tries !== Infinity) this.log.lacksTries(job);
         try {
             if (work !== this.#missing.work) DeliveredJob.checkData(job);
+            const reading = work === this.#missing.work ? undefined : DeliveredJob.readSteps(job);
+            if (reading) await reading;
             const result = await work(job);
+            const ending = DeliveredJob.end(job);
+            if (ending) await ending;
             if (keepsResult) return this.#accept(job, result);
             return result === undefined || result === null ? ACCEPT : DROP_RESULT;
         } catch (thrown) {
-            const error = ungrouped(thrown);
+            const replaced = await DeliveredJob.end(job, { error: thrown })?.catch((other: unknown) => other);
+            const error = ungrouped(replaced ?? thrown);
             if (job.signal.aborted) return GIVE_BACK; // the abort was reported, and has chosen the real verdict
+            const suspension = DeliveredJob.suspension(job);
+            if (suspension) return suspension;
             if (error instanceof Snooze) return snooze(error.waitMs, error.reason);
-            const isLast = error instanceof Reject || job.attempt >= tries;
+            if (error instanceof LockLost && (error.code === NOT_HOLDER || error.code === STEPS_LOST)) {
+                this.log.report(error, job);
+                return GIVE_BACK;
+            }
+            const isLast = rejects(error) || job.attempt >= tries;
             const reason = reasonOfFailure(error);
             const isDead = isLast || job.isLastTry;
             this.log.failed(job, error, reason, isDead);
-            if (error instanceof Retry) return failure(reason, { isLast, waitMs: error.waitMs });
-            return failure(reason, { isLast, waitMs: isDead ? undefined : this.#waitMs(backoffMs, job, error) });
+            const ownWaitMs = isDead || error instanceof Retry ? undefined : this.#waitMs(backoffMs, job, error);
+            const waitMs = error instanceof Retry ? error.waitMs : ownWaitMs;
+            return { ...failure(reason, { isLast, waitMs }), failed_step: failedStepOf(error) };
         }
     }
 
@@ -98,10 +124,12 @@ export class Handlers {
         const handler = this.find(job.name);
         try {
             if (handler === this.#missing) throw new UnknownName(noHandlerFor(job));
-            const verdict = this.#accept(job, await handler.work(job));
+            const verdict = this.#accept(job, await toItsEnd(handler.work, job));
             this.log.completed(job);
             return verdict;
         } catch (error) {
+            const suspension = DeliveredJob.suspension(job);
+            if (suspension) return suspension;
             this.log.tellFailure(job, error, true);
             throw error;
         }
@@ -140,6 +168,18 @@ export class Handlers {
             this.log.report(new UnknownName(`${problem} Such jobs wait${limit} for another worker. ${advice}`), job);
         }
         throw new Snooze(waitOfUnknownJob(job.addedAt), problem);
+    }
+}
+
+/** Also waits for the handler's steps, and rejects with the error that counts. */
+async function toItsEnd(work: Handler["work"], job: DeliveredJob): Promise<unknown> {
+    try {
+        const result = await work(job);
+        await DeliveredJob.end(job);
+        return result;
+    } catch (error) {
+        await DeliveredJob.end(job, { error });
+        throw error;
     }
 }
 

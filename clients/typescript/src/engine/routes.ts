@@ -43,6 +43,7 @@ interface Fields {
     lock_ms?: number;
     keeps_results?: boolean;
     allows_prefetch?: boolean;
+    keeps_steps?: boolean;
     failed?: string[];
     cancelled?: string[];
     problems?: Problem[];
@@ -110,16 +111,23 @@ export class Routes {
     settleAndTake(decisions: Batch<Decision>, ask: Ask): Promise<Reply> {
         const body: Record<string, unknown[]> = {};
         for (const { lease, verdict } of decisions) {
-            const { kind, reason, wait } = verdict;
+            const { kind, reason, wait, failed_step } = verdict;
             body[kind] ??= [];
-            body[kind].push(reason || wait ? { receipt: lease.receipt, reason, wait } : entryOf(lease, verdict));
+            body[kind].push(
+                reason || wait ? { receipt: lease.receipt, reason, wait, failed_step } : entryOf(lease, verdict),
+            );
         }
         return this.#postTake(`${this.#pathOf(decisions[0].lease)}/next?`, ask, body);
     }
 
     /** The decisions are of one queue, and have the same kind, reason and wait. */
     settle(decisions: Batch<Decision>, timeoutMs: number): Promise<Reply> {
-        const { kind, reason, wait } = decisions[0].verdict;
+        const { kind, reason, wait, waits } = decisions[0].verdict;
+        if (kind === "wait") {
+            const { delivery, receipt } = decisions[0].lease;
+            const body = { receipt, action: "wait", for: waits };
+            return this.#post(`/queues/${this.transport.prefix}${delivery.queue}/steps`, body, timeoutMs);
+        }
         const path = `${this.#pathOf(decisions[0].lease)}/${kind.replace("_", "-")}${wait ? `?wait=${wait}` : ""}`;
         return this.#post(
             path,
@@ -171,13 +179,14 @@ export class Routes {
 function takenIn(fields: Fields | undefined, renewedAt: number, prefix: string): Taken[] {
     const { messages = [], lock_ms: lockMs = LOCK_MS_USUAL, keeps_results = false } = fields ?? {};
     return messages.map((one) => ({
-        delivery: deliveryOf(one, keeps_results, prefix),
+        delivery: deliveryOf(one, keeps_results, prefix, fields?.keeps_steps),
         receipt: one.receipt,
         lockMs,
         renewedAt,
     }));
 }
 
-function entryOf({ receipt }: Taken, { result, result_error, keep_place }: Verdict): unknown {
-    return (result ?? result_error ?? keep_place) ? { receipt, result, result_error, keep_place } : receipt;
+function entryOf({ receipt }: Taken, { result, result_error, keep_place, failed_step }: Verdict): unknown {
+    const hasFields = result ?? result_error ?? keep_place ?? failed_step;
+    return hasFields ? { receipt, result, result_error, keep_place, failed_step } : receipt;
 }

@@ -65,7 +65,7 @@ export class Runner {
 
     stop(signal?: NodeJS.Signals): void {
         if (this.#isStopping) return;
-        this.#isStopping = true;
+        this.#isStopping = this.handlers.isStopping = true;
         if (!this.#link) return;
         this.#link.post({ type: "stop", graceEndsAt: nowMs() + this.plan.graceMs });
         this.log.stopping(this.#running.size, signal);

@@ -1,11 +1,12 @@
 import { nowMs } from "../clock.js";
 import { isAboutBody, isFinal, KontikiError } from "../errors.js";
+import { isRefusal, NOT_HOLDER } from "../steps/errors.js";
 import { ResultLost } from "../worker-errors.js";
 import { batchesBy, type Batch } from "./batches.js";
 import type { Lease } from "./lease.js";
 import type { Reporter } from "./reporter.js";
 import type { Ask, Decision, Reply, Routes } from "./routes.js";
-import { ACCEPT, acceptWithoutResult, type Verdict } from "./verdict.js";
+import { ACCEPT, acceptWithoutResult, failure, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
 const SLOW_MS = 50;
@@ -40,7 +41,9 @@ export class Settler {
     add(lease: Lease, verdict: Verdict): void {
         if (lease.isDecided) return;
         lease.isDecided = true;
-        this.#new.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
+        const entry = { lease, verdict, timeoutMs: TIMEOUT_MS_FIRST };
+        if (verdict.kind === "wait") this.#sendAlone([{ ...entry, needsOwnRequest: true }]);
+        else this.#new.push(entry);
     }
 
     /** Gives the oldest new verdicts that one take can carry. The verdict of a job in the Runner frees no slot. */
@@ -80,7 +83,10 @@ export class Settler {
         for (const entry of entries) {
             const { lease, verdict, timeoutMs } = entry;
             const error = reply.refusalOf(lease);
-            if (isAboutBody(error) && entries.length > 1) {
+            if (error && verdict.kind === "wait" && isRefusal(error)) {
+                this.reporter.report(error, lease);
+                this.#failed.push({ ...entry, verdict: failure(error.message, { isLast: true }) });
+            } else if (isAboutBody(error) && entries.length > 1) {
                 this.#failed.push({ ...entry, needsOwnRequest: true });
             } else if (error && isAboutBody(error) && (verdict.result ?? verdict.result_error)) {
                 this.#failed.push({ ...entry, verdict: this.#withoutResult(entry, error) });
@@ -88,7 +94,8 @@ export class Settler {
                 this.reporter.reportRepeated(error);
                 this.#failed.push({ ...entry, timeoutMs: Math.min(2 * timeoutMs, TIMEOUT_MS_MAX) });
             } else {
-                if (error && !lease.abortVerdict) this.reporter.report(error, lease);
+                // An earlier attempt of a wait may have given the job back.
+                if (error && !lease.abortVerdict && error.code !== NOT_HOLDER) this.reporter.report(error, lease);
                 lease.isAccepted = verdict.kind === "accept" && !error && !reply.cancelled?.includes(lease.receipt);
                 settled.push(lease);
             }

@@ -1,5 +1,7 @@
 // A worker's answer for one try of a job, within the broker's bounds.
 import { WAIT_MS_MAX } from "../checks.js";
+import type { FailedStep } from "../steps/errors.js";
+import type { Wait } from "../steps/types.js";
 
 export const RESULT_BYTES_MAX = 256 * 1024;
 const REASON_BYTES_MAX = 4096;
@@ -9,12 +11,15 @@ const LINE_HEAD_BYTES = 115;
 const LINE_GAP = " [...] ";
 
 export interface Verdict {
-    kind: "accept" | "release" | "give_back" | "reject";
+    kind: "accept" | "release" | "give_back" | "reject" | "wait";
     reason?: string;
     wait?: string;
     keep_place?: true;
     result?: string;
     result_error?: string;
+    failed_step?: FailedStep;
+    /** For the kind "wait", which has a request of its own. */
+    waits?: Wait[];
 }
 
 export const TIMEOUT_REASON = "timeout";

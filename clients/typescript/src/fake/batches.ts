@@ -46,12 +46,12 @@ export class Batches {
     /** Gives the batches with a member that waits for this one. */
     waitingFor(queue: string, name: string): string[] {
         const followers = [...(this.#find(queue, name)?.followers ?? [])];
-        return followers.flatMap(({ job, info }) => (info.state === "waiting" ? (job.batch ?? []) : []));
+        return followers.flatMap(({ job, info }) => (info.why === "batch" ? (job.batch ?? []) : []));
     }
 
     awaitsFailure(queue: string, name: string): boolean {
         const followers = [...(this.#find(queue, name)?.followers ?? [])];
-        return followers.some(({ info }) => info.state === "waiting" && info.when === "failed");
+        return followers.some(({ info }) => info.why === "batch" && info.when === "failed");
     }
 
     /** The flow must have ended. */
@@ -114,8 +114,8 @@ export class Batches {
             const isEarly = this.#hasUnfinishedEarlierStep(batch);
             if (isEarly) this.#held.add(batch);
             for (const follower of batch.followers) {
-                const { state, when } = follower.info;
-                if (state !== "waiting" || (isEarly && when !== "accepted")) continue;
+                const { why, when } = follower.info;
+                if (why !== "batch" || (isEarly && when !== "accepted")) continue;
                 if (batch.failed.size > 0) yield [follower, when === "accepted" ? "kill" : "run"];
                 else yield [follower, when === "failed" ? "cancel" : "run"];
             }

@@ -4,11 +4,12 @@ import { deliveryOf } from "../engine/delivery.js";
 import { reasonOfFailure } from "../engine/handlers.js";
 import { shortLine } from "../engine/verdict.js";
 import { CONFLICT, KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
-import { Reject } from "../job.js";
+import { rejects, ungrouped } from "../job.js";
 import type { JobTypes, Untyped } from "../job-types.js";
 import { checkLetterFilter, type Action, type RedriveOptions } from "../letters.js";
 import { Queue } from "../queue.js";
 import { listSchedules, type ScheduleInfo } from "../schedules.js";
+import { failedStepOf } from "../steps/errors.js";
 import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
 import type { QueueInfo, QueueRules } from "../types.js";
@@ -17,9 +18,13 @@ import type { Entry, RecordedJob } from "./entry.js";
 import { Events, type RecordedEvent } from "./events.js";
 import { DROPPED_RESULT } from "./rules.js";
 import { Schedules } from "./schedules.js";
+import type { SentCall } from "./steps.js";
 import { Store } from "./store.js";
 
 const FOLLOW_UPS_MAX = 10_000; // of one drain
+
+/** The end of one delivery. Calls and steps have their own bounds, so only "ended" counts for FOLLOW_UPS_MAX. */
+type Turn = "ended" | "childEnded" | "waits";
 
 function callerOf(answer: (request: Request) => object): Caller {
     const call = <Fields>(request: Request) => new Promise<Fields>((resolve) => resolve(answer(request) as Fields));
@@ -38,7 +43,7 @@ export class FakeClient extends Client {
         super("http://unused.invalid", checkOptions(options, ["hooks"]));
     }
 
-    /** The jobs that have not run, in the order of their adds. */
+    /** The jobs that are ready or wait, in the order of their adds. */
     get jobs(): RecordedJob[] {
         return this.#store.pending.map(({ job }) => job);
     }
@@ -82,7 +87,7 @@ export class FakeClient extends Client {
                     name: wanted,
                     batch,
                     after,
-                    with_expired,
+                    ...choices
                 } = checkLetterFilter(options);
                 const matches = (given: string | undefined, own: string | null) => given === undefined || given === own;
                 const isChosen = ({ job, info }: Entry) =>
@@ -92,53 +97,34 @@ export class FakeClient extends Client {
                     matches(wanted, job.name) &&
                     matches(batch, info.batch) &&
                     matches(after, info.after);
-                resolve(this.#store.moveLetters("redrive", isChosen, with_expired));
+                resolve(this.#store.moveLetters("redrive", isChosen, choices));
             });
         return queue;
     }
 
     /**
-     * Runs the jobs of the worker's queues and their follow-ups, whatever their delays. Gives their number.
+     * Runs the jobs of the workers' queues and their follow-ups, whatever their delays and sleeps. Gives how many have ended.
      * It rejects with the first error of a handler, and that job is then dead. A further call runs the other jobs.
+     * The error of a child becomes `ChildFailed` in its parent. A job that waits for a signal stays.
      */
-    async drain(worker: Worker): Promise<number> {
-        const { queues, group, run } = worker.inline;
-        const countMax = (group ? this.events : this.jobs).length + FOLLOW_UPS_MAX;
-        for (let count = 0; count <= countMax; count++) {
-            if (group) {
-                const event = this.#events.take(queues[0]!, group);
-                if (!event) return count;
-                await run(deliveryOf(event, false), () => {});
-                continue;
-            }
-            const entry = this.#store.take(queues);
-            if (!entry) return count;
-            const {
-                info,
-                job: { id, priority, batch, after },
-            } = entry;
-            const message = { ...info, priority, batch, after, delivery_count: 1, receipt: "" };
-            const delivery = { ...deliveryOf(message, true), id };
-            try {
-                let { result, result_error } = await run(delivery, (progress) => (info.progress = progress));
-                const hasValue = (result ?? "null") !== "null" || result_error !== undefined;
-                if (hasValue && this.#store.rules.of(info.topic).results_ms === 0) {
-                    [result, result_error] = [undefined, DROPPED_RESULT];
-                }
-                this.#store.change(entry, { state: "finished", outcome: "accepted", result, result_error }, "accepted");
-            } catch (error) {
-                const last_error = shortLine(reasonOfFailure(error));
-                this.#store.change(
-                    entry,
-                    { state: "dead", last_error },
-                    error instanceof Reject ? "rejected" : "failed",
-                );
-                throw error;
-            }
+    async drain(worker: Worker, ...more: Worker[]): Promise<number> {
+        const workers = [worker, ...more].map(({ inline }) => inline);
+        let leftMax = this.events.length * workers.length + this.jobs.length + FOLLOW_UPS_MAX;
+        for (let count = 0; leftMax >= 0;) {
+            let turn: Turn | undefined;
+            for (const one of workers) turn ??= await this.#runNext(one);
+            if (!turn) return count;
+            if (turn !== "waits") count++;
+            if (turn === "ended") leftMax--;
         }
         throw new KontikiError(
             `drain() has run ${FOLLOW_UPS_MAX} follow-up jobs. Look for a job that always adds itself.`,
         );
+    }
+
+    /** Lets each `waitFor` and each call with a timeout time out now, and gives their number. */
+    skipTimeouts(): number {
+        return this.#store.steps.skipTimeouts(this.#store.pending);
     }
 
     /** Forgets all jobs, events and schedules. */
@@ -148,13 +134,60 @@ export class FakeClient extends Client {
         this.#schedules.clear();
     }
 
+    async #runNext({ queues, group, run }: Worker["inline"]): Promise<Turn | undefined> {
+        if (group) {
+            const event = this.#events.take(queues[0]!, group);
+            if (event) await run(deliveryOf(event, false), () => {});
+            return event && "ended";
+        }
+        const store = this.#store;
+        const entry = store.take(queues);
+        if (!entry) return undefined;
+        const { info, job } = entry;
+        const { id, priority, batch, after } = job;
+        const [steps, isChild] = [store.steps.forHandler(entry), store.steps.isChild(entry)];
+        const message = { ...info, priority, batch, after, delivery_count: 1, receipt: String(info.offset), steps };
+        try {
+            const verdict = await run({ ...deliveryOf(message, true, "", true), id }, (text) => (info.progress = text));
+            if (verdict.waits) {
+                store.suspend(entry, verdict.waits);
+                return "waits";
+            }
+            let { result, result_error } = verdict;
+            const hasValue = (result ?? "null") !== "null" || result_error !== undefined;
+            if (hasValue && !isChild && store.rules.of(info.topic).results_ms === 0) {
+                [result, result_error] = [undefined, DROPPED_RESULT];
+            }
+            store.change(entry, { state: "finished", outcome: "accepted", result, result_error }, "accepted");
+        } catch (error) {
+            const [last_error, isRejected] = [shortLine(reasonOfFailure(error)), rejects(ungrouped(error))];
+            store.steps.noteFailure(entry, isRejected ? "rejected" : "tries", failedStepOf(error));
+            // A child gets no letter.
+            const end = isChild ? ({ state: "finished", outcome: "dropped" } as const) : ({ state: "dead" } as const);
+            store.change(entry, { ...end, last_error }, isRejected ? "rejected" : "failed");
+            if (!isChild) throw error;
+        }
+        return isChild ? "childEnded" : "ended";
+    }
+
+    /** A receipt is the offset of its job. */
+    #answerSteps(queue: string, route: string, body: string): object {
+        const { steps } = this.#store;
+        const sent = JSON.parse(body) as SentCall & { value: string; id?: string; offset?: number; receipt?: string };
+        const entry = this.#store.find(queue, sent.id ?? Number(sent.offset ?? sent.receipt));
+        if (route === "call") return { step: steps.call(entry, sent) };
+        return route === "signal" ? steps.signal(entry, sent) : steps.save(entry, sent);
+    }
+
     #answer(queue: string, { method, path, body }: Request): object {
+        const ofSteps = /^(?:\/queues\/[^/]+|\/api\/queues\/[^/]+\/jobs)\/(steps|call|signal)$/.exec(path)?.[1];
+        if (ofSteps) return this.#answerSteps(queue, ofSteps, body as string);
         if (path.startsWith("/api/schedules")) return this.#schedules.answer({ method, path, body });
         const action = /^\/api\/topics\/[^/]+\/dead-letters\/(redrive|drop)$/.exec(path)?.[1] as Action | undefined;
         if (action) {
-            const { ranges, with_expired } = body as RedriveOptions & { ranges: [{ first: number }] };
+            const { ranges, ...choices } = body as RedriveOptions & { ranges: [{ first: number }] };
             const isChosen = ({ info }: Entry) => info.offset === ranges[0].first;
-            return { count: this.#store.moveLetters(action, isChosen, with_expired), is_complete: true };
+            return { count: this.#store.moveLetters(action, isChosen, choices), is_complete: true };
         }
         const [route, query] = path.slice(`/api/queues/${queue}`.length).split("?");
         if (route === "/purge") return { purged: this.#store.end("dropped", ({ job }) => job.queue === queue) };
@@ -173,8 +206,10 @@ export class FakeClient extends Client {
         ) {
             return { jobs: this.#store.deadMembers(queue, parameters.get("batch")!), cursor: null };
         }
-        if (route === "/job") {
-            return this.#store.show(queue, parameters.get("id") ?? Number(parameters.get("offset")));
+        if (route === "/job" || route === "/job/children") {
+            const entry = this.#store.find(queue, parameters.get("id") ?? Number(parameters.get("offset")));
+            const { steps } = this.#store;
+            return route === "/job" ? { ...entry.info, ...steps.shown(entry) } : steps.children(entry, parameters);
         }
         if (route === "/jobs/cancel-all") {
             const isReady = ({ job, info }: Entry) => job.queue === queue && info.state === "ready" && !job.delayMs;

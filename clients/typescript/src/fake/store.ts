@@ -1,14 +1,16 @@
 import { BEGINS_FLOW, FLOW_MARKS, ON_FAILURE } from "../batch-fields.js";
 import { BAD_REQUEST, KontikiError, NOT_FOUND } from "../errors.js";
 import { JobBatchHomes } from "../job-batch-homes.js";
-import type { Action } from "../letters.js";
+import type { Action, RedriveOptions } from "../letters.js";
 import { STDERR } from "../logger.js";
 import type { Added, PackedJob } from "../new-job.js";
+import type { Wait } from "../steps/types.js";
 import { PRIORITIES, type JobInfo, type JobTry, type Priority, type QueueInfo } from "../types.js";
 import { Batches, isStepOf, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
 import { isPending, ttlLeftMs, type Entry, type RecordedJob, type SentJob } from "./entry.js";
 import { mistakeIn } from "./refusals.js";
 import { Rules } from "./rules.js";
+import { FakeSteps } from "./steps.js";
 
 const UNTOUCHED = {
     partition: 0,
@@ -28,6 +30,8 @@ const UNTOUCHED = {
     progress: null,
     result: null,
     result_error: null,
+    steps: null,
+    parent: null,
 } as const;
 
 function noteTry(info: JobInfo, outcome: JobTry["outcome"]): void {
@@ -46,8 +50,14 @@ export class Store {
     readonly batches = new Batches();
     readonly homes = new JobBatchHomes();
     readonly rules = new Rules();
+    readonly steps = new FakeSteps({
+        rules: this.rules,
+        add: (queue, job) => this.#all[this.#add(queue, { ...job, token: `child ${this.#all.length}` }).offset]!,
+        makeReady: (entry) => this.#makeReady(entry),
+        cancel: (entry) => this.#change(entry, { state: "finished", outcome: "cancelled" }),
+    });
 
-    /** The jobs that are ready, or that wait for a batch. */
+    /** The jobs that are ready, or that wait. */
     get pending(): Entry[] {
         return this.#all.filter(isPending);
     }
@@ -66,10 +76,10 @@ export class Store {
     readonly addMany = this.add.bind(this);
     readonly addWhole = this.add.bind(this);
 
-    show(queue: string, idOrOffset: string | number): JobInfo {
+    find(queue: string, idOrOffset: string | number): Entry {
         const entry =
             typeof idOrOffset === "string" ? this.#newest.get(`${queue} ${idOrOffset}`) : this.#all[idOrOffset];
-        if (entry?.job.queue === queue) return entry.info;
+        if (entry?.job.queue === queue) return entry;
         throw new KontikiError(`The queue '${queue}' has no such job.`, { status: 404, code: NOT_FOUND });
     }
 
@@ -109,16 +119,26 @@ export class Store {
         return entry;
     }
 
+    /** The job's handler has unwound. */
+    suspend(entry: Entry, waits: Wait[]): void {
+        const why = this.steps.wait(entry, waits);
+        Object.assign(entry.info, { state: "waiting", why, progress: null });
+        noteTry(entry.info, "returned");
+        if (why === null) this.#makeReady(entry);
+    }
+
     /** Gives the number of the pending jobs that it has ended. */
     end(outcome: JobInfo["outcome"], isChosen: (entry: Entry) => boolean): number {
         const chosen = this.pending.filter(isChosen);
-        for (const entry of chosen) this.#change(entry, { state: "finished", outcome });
+        // The end of its parent may have come first.
+        for (const entry of chosen) if (isPending(entry)) this.#change(entry, { state: "finished", outcome });
         this.#decideFollowers();
         return chosen.length;
     }
 
     /** Gives the number of the dead letters that it has added again, or dropped. */
-    moveLetters(action: Action, isChosen: (entry: Entry) => boolean, withExpired = false): number {
+    moveLetters(action: Action, isChosen: (entry: Entry) => boolean, options: RedriveOptions): number {
+        const { with_expired: withExpired = false, from_start } = options;
         const dead = this.#all.filter((entry) => entry.info.state === "dead" && isChosen(entry));
         const chosen = action === "drop" ? dead : this.#returning(dead, withExpired);
         if (chosen.length < dead.length) {
@@ -128,6 +148,7 @@ export class Store {
             );
         }
         for (const entry of chosen) {
+            if (from_start) this.steps.drop(entry);
             Object.assign(entry.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
         }
         const count = action === "drop" ? chosen.length : this.#sendBack(chosen, withExpired);
@@ -192,7 +213,9 @@ export class Store {
         Object.assign(entry.info, { progress: null, why: null }, fields);
         const { topic, offset, state } = entry.info;
         if (state === "dead") entry.info.letter = { topic: `dlq.${topic}`, partition: 0, offset };
-        if (state !== "locked") this.batches.noteEnd(entry);
+        if (state === "locked") return;
+        this.batches.noteEnd(entry);
+        this.steps.noteEnd(entry);
     }
 
     #decideFollowers(): void {
@@ -229,7 +252,8 @@ export class Store {
         if (!last?.job.uniqueId) return undefined;
         const { unique_ms, unique_until } = this.rules.of(queue);
         if (unique_ms) return Date.now() - last.info.timestamp_ms < unique_ms ? last : undefined;
-        return isPending(last) || (last.info.state === "locked" && unique_until !== "started") ? last : undefined;
+        if (unique_until === "started" && last.info.delivery_count) return undefined;
+        return isPending(last) || last.info.state === "locked" ? last : undefined;
     }
 
     #add(queue: string, sent: SentJob): Added {
@@ -280,6 +304,7 @@ export class Store {
         this.#all.push(entry);
         this.#newest.set(`${queue} ${id}`, entry);
         this.batches.join(entry, dead);
+        if (dead) this.steps.redrive(dead, entry);
         if (after === null) this.#makeReady(entry);
         else Object.assign(entry.info, { state: "waiting", why: "batch" });
         return offset;

@@ -1,0 +1,1 @@
+"""The steps, waits and children of a job. Begin with `methods`, which has the calls of a handler."""

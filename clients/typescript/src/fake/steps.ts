@@ -1,0 +1,275 @@
+// The steps, waits and children of a FakeClient's jobs.
+import { KontikiError, NOT_FOUND } from "../errors.js";
+import { refusal, STEP_TOO_LARGE, type FailedStep } from "../steps/errors.js";
+import { keyOf } from "../steps/steps.js";
+import type { ChildInfo, SavedStep, StepInfo, Wait } from "../steps/types.js";
+import type { JobInfo } from "../types.js";
+import { isPending, type Entry, type SentJob } from "./entry.js";
+import type { Rules } from "./rules.js";
+
+const STEPS_MAX = 1000;
+const BYTES_MAX = 1 << 20;
+const DEPTH_MAX = 16;
+const SIGNAL_REFUSED = 40906;
+
+interface Step extends StepInfo {
+    value?: string;
+    error?: string;
+    call?: Call;
+}
+
+interface Call {
+    jobs: Entry[];
+    /** Invariant: it counts the jobs that have not ended. */
+    unfinished: number;
+    /** Its parent has ended. After a redrive, it adds the children again that were not accepted. */
+    isClosed?: boolean;
+}
+
+interface Role {
+    parent: Entry;
+    step: Step;
+    index: number;
+    cause?: string;
+}
+
+export interface SentCall {
+    name: string;
+    timeout?: string;
+    children: (Omit<SentJob, "token"> & { queue: string })[];
+}
+
+/** The part of the Store that steps use. */
+interface Jobs {
+    rules: Rules;
+    add(queue: string, job: Omit<SentJob, "token">): Entry;
+    makeReady(entry: Entry): void;
+    cancel(entry: Entry): void;
+}
+
+export class FakeSteps {
+    readonly #saved = new WeakMap<Entry, Map<string, Step>>();
+    readonly #roles = new WeakMap<Entry, Role>();
+
+    constructor(private readonly jobs: Jobs) {}
+
+    isChild(entry: Entry): boolean {
+        return this.#roles.has(entry);
+    }
+
+    forHandler(entry: Entry): SavedStep[] {
+        return this.#stepsOf(entry).map((step) => this.#withEnds(step));
+    }
+
+    save(entry: Entry, { name, value }: { name?: string; value: string }): object {
+        this.#put(entry, { kind: name === undefined ? "cursor" : "step", name: name ?? "", state: "done", value });
+        return {};
+    }
+
+    call(entry: Entry, { name, timeout, children }: SentCall): SavedStep {
+        const earlier = this.#find(entry, { kind: "call", name });
+        if (earlier && !earlier.call?.isClosed) return this.#withEnds(earlier);
+        this.#check(entry, children, timeout !== undefined);
+        const call: Call = { jobs: [], unfinished: 0 };
+        const step = this.#put(entry, { kind: "call", name, state: "waiting", call, ...until(timeout) });
+        call.jobs = children.map(({ queue, ...job }, index) => {
+            const before = earlier?.call?.jobs[index];
+            if (before && !this.#roles.get(before)?.cause) return before;
+            const child = this.jobs.add(queue, job);
+            if (before) this.redrive(before, child);
+            this.#roles.set(child, { parent: entry, step, index });
+            call.unfinished++;
+            return child;
+        });
+        if (call.unfinished === 0) this.#decide(step, call);
+        return this.#withEnds(step);
+    }
+
+    /** A sleep ends at once. The entry still has its lock. Gives the reason of its wait, or null if it goes on. */
+    wait(entry: Entry, waits: Wait[]): JobInfo["why"] {
+        const steps = waits.map(({ kind, name, time }) => {
+            const step = this.#find(entry, { kind, name });
+            return (
+                step ?? this.#put(entry, { kind, name, state: kind === "sleep" ? "done" : "waiting", ...until(time) })
+            );
+        });
+        if (steps.some(({ state }) => state !== "waiting")) return null;
+        return steps.some(({ call }) => call) ? "children" : "signal";
+    }
+
+    signal(entry: Entry, { name, value }: { name: string; value: string }): object {
+        const step = this.#find(entry, { kind: "signal", name });
+        const isRepeat = step !== undefined && step.state !== "waiting";
+        if (entry.info.state === "dead" || entry.info.state === "finished" || (isRepeat && step.value !== value)) {
+            const why = "the job has ended, its wait has timed out, or the signal has another value";
+            throw new KontikiError(`The signal '${name}' is refused: ${why}.`, { status: 409, code: SIGNAL_REFUSED });
+        }
+        this.#put(entry, { ...step, kind: "signal", name, state: "done", value });
+        if (step?.state === "waiting") this.#wake(entry);
+        return {};
+    }
+
+    skipTimeouts(entries: Entry[]): number {
+        let count = 0;
+        for (const entry of entries) {
+            for (const step of entry.info.state === "waiting" ? this.#stepsOf(entry) : []) {
+                if (step.state !== "waiting" || step.until_ms === undefined) continue;
+                count++;
+                if (step.call) this.#close(step.call, "timeout");
+                else step.state = "timed_out";
+                this.#wake(entry);
+            }
+        }
+        return count;
+    }
+
+    noteFailure(entry: Entry, cause: "rejected" | "tries", failed: FailedStep | undefined): void {
+        const [step, role] = [failed && this.#find(entry, failed), this.#roles.get(entry)];
+        if (step) step.is_failed = true;
+        if (role) role.cause = cause;
+    }
+
+    /** The entry has its final state. Its calls close, and its parent learns of it. */
+    noteEnd(entry: Entry): void {
+        for (const { state, call } of this.#stepsOf(entry)) {
+            if (state !== "waiting" || !call) continue;
+            call.isClosed = true;
+            this.#close(call, "cancelled");
+        }
+        const role = this.#roles.get(entry);
+        if (!role) return;
+        const { outcome, result_error } = entry.info;
+        if (outcome !== "accepted") role.cause ??= outcome === "cancelled" ? "cancelled" : "purged";
+        else if (result_error) role.cause = "result";
+        const call = role.step.call!;
+        if (--call.unfinished > 0 || call.isClosed) return;
+        this.#decide(role.step, call);
+        this.#wake(role.parent);
+    }
+
+    /** The new job repeats the failed step. A call then keeps its accepted children. */
+    redrive(dead: Entry, fresh: Entry): void {
+        const kept = this.#stepsOf(dead).flatMap((step): Step[] => {
+            if (!step.is_failed) return [{ ...step }];
+            const call = step.call && { ...step.call, isClosed: true };
+            return call ? [{ ...step, state: "waiting", is_failed: false, call }] : [];
+        });
+        this.#saved.set(fresh, new Map(kept.map((step) => [keyOf(step), step])));
+    }
+
+    drop(entry: Entry): void {
+        this.#saved.delete(entry);
+    }
+
+    shown(entry: Entry): Pick<JobInfo, "steps" | "parent"> {
+        const steps = (entry.info.state === "finished" ? [] : this.#stepsOf(entry)).map(({ call, ...step }) => {
+            if (!call) return step;
+            const counts = { count: call.jobs.length, accepted: 0, failed: 0, unfinished: 0 };
+            for (const child of call.jobs) counts[this.#endOf(child).state]++;
+            return { ...step, ...counts };
+        });
+        const role = this.#roles.get(entry);
+        if (!role) return { steps, parent: null };
+        const { topic: queue, partition, offset } = role.parent.info;
+        return { steps, parent: { queue, partition, offset, step: role.step.name, index: role.index } };
+    }
+
+    children(entry: Entry, query: URLSearchParams): object {
+        const name = query.get("step")!;
+        const call = this.#find(entry, { kind: "call", name })?.call;
+        if (!call) throw new KontikiError(`The job has no call '${name}'.`, { status: 404, code: NOT_FOUND });
+        const all = call.jobs.map((child, index) => ({ ...this.#endOf(child), index }));
+        const found = all.filter(({ state }) => state === (query.get("state") ?? state));
+        return { total: found.length, children: found.splice(Number(query.get("skip")), Number(query.get("limit"))) };
+    }
+
+    #stepsOf(entry: Entry): Step[] {
+        return [...(this.#saved.get(entry)?.values() ?? [])];
+    }
+
+    #find(entry: Entry, step: Pick<Step, "kind" | "name">): Step | undefined {
+        return this.#saved.get(entry)?.get(keyOf(step));
+    }
+
+    #put(entry: Entry, fields: Omit<Step, "at_ms">): Step {
+        const step = { ...fields, at_ms: Date.now() };
+        const steps = new Map(this.#saved.get(entry)).set(keyOf(step), step);
+        const bytes = steps.values().reduce((sum, { value = "" }) => sum + Buffer.byteLength(value), 0);
+        if (steps.size > STEPS_MAX || bytes > BYTES_MAX) {
+            throw refusal(`A job may have ${STEPS_MAX} steps, with 1 MiB of values.`, STEP_TOO_LARGE);
+        }
+        this.#saved.set(entry, steps);
+        return step;
+    }
+
+    #check(entry: Entry, children: SentCall["children"], hasTimeout: boolean): void {
+        const { rules } = this.jobs;
+        const isOrdered = ({ queue, key }: { queue: string; key?: string }) =>
+            key !== undefined && rules.of(queue).ordered;
+        const line = [entry];
+        for (const one of line) if (this.isChild(one)) line.push(this.#roles.get(one)!.parent);
+        if (line.length > DEPTH_MAX && children.length > 0) throw refusal(`Calls may be nested ${DEPTH_MAX} deep.`);
+        const holdsKey = line.some(({ job }) => isOrdered(job));
+        for (const child of children) {
+            rules.check(child.queue, [child]);
+            if (!isOrdered(child)) continue;
+            if (child.queue === entry.job.queue && child.key === entry.job.key) {
+                throw refusal("A child with its parent's ordered key would wait for its parent for ever.");
+            }
+            if (holdsKey && !hasTimeout) {
+                throw refusal(
+                    "The job or an ancestor holds an ordered key, so a call of a child with such a key needs a timeout.",
+                );
+            }
+        }
+        for (const child of children) rules.noteStored(child.queue, child);
+    }
+
+    #close(call: Call, cause: string): void {
+        for (const child of call.jobs) {
+            if (!isPending(child)) continue;
+            this.#roles.get(child)!.cause = cause;
+            this.jobs.cancel(child);
+        }
+    }
+
+    #wake(entry: Entry): void {
+        if (entry.info.state === "waiting" && entry.info.why !== "batch") this.jobs.makeReady(entry);
+    }
+
+    #decide(step: Step, { jobs }: Call): void {
+        let bytes = 0;
+        for (const child of jobs) {
+            const result = child.info.result as string | null | undefined;
+            if (!result || (bytes += Buffer.byteLength(result)) <= BYTES_MAX) continue;
+            Object.assign(child.info, { result: null, result_error: "The results of the call have more than 1 MiB." });
+            this.#roles.get(child)!.cause = "result";
+        }
+        const failed = jobs.map((child) => this.#endOf(child)).filter(({ state }) => state === "failed");
+        step.state = failed[0] ? "failed" : "done";
+        const counts = `${failed.length} of ${jobs.length} children of the call ${JSON.stringify(step.name)}`;
+        if (failed[0]) step.error = `${counts} have failed. The first: ${failed[0].error}`;
+    }
+
+    #endOf(child: Entry): Omit<ChildInfo, "index"> {
+        const { topic: queue, partition, offset, outcome, result, last_error, result_error } = child.info;
+        const [place, cause] = [{ queue, partition, offset }, this.#roles.get(child)?.cause];
+        if (!cause) return outcome ? { ...place, state: "accepted", result } : { ...place, state: "unfinished" };
+        return {
+            ...place,
+            state: "failed",
+            cause,
+            error: last_error ?? result_error ?? `The child has ended: ${cause}.`,
+        };
+    }
+
+    #withEnds({ call, ...step }: Step): SavedStep {
+        return call && step.state !== "waiting"
+            ? { ...step, children: call.jobs.map((one) => this.#endOf(one)) }
+            : step;
+    }
+}
+
+function until(duration: string | undefined): { until_ms?: number } {
+    return duration === undefined ? {} : { until_ms: Date.now() + parseInt(duration) };
+}
