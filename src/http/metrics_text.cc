@@ -81,11 +81,20 @@ void show_queues(Page& page, const broker::Usage& usage) {
        &QueueMetrics::locked);
   show(
       "kontiki_queue_waiting_jobs",
-      "Jobs that are delayed, between two tries or behind their key, in the partitions that this broker leads.",
+      "Jobs that are delayed, between two tries, behind their key or in a step's wait, in the partitions that this broker leads.",
       &QueueMetrics::waiting);
   show("kontiki_queue_retrying_jobs",
        "Waiting jobs that are between two tries, in the partitions that this broker leads.",
        &QueueMetrics::retrying);
+  if (!usage.queues.empty())
+    page.family("kontiki_queue_step_waiting_jobs",
+                "Waiting jobs that wait in a step, by reason, in the partitions that this broker leads.",
+                MetricType::Gauge);
+  for (const auto& [queue, counted] : usage.queues) {
+    page.series({{"queue", queue}, {"why", "sleep"}}, static_cast<double>(counted.sleeping));
+    page.series({{"queue", queue}, {"why", "signal"}}, static_cast<double>(counted.awaiting_signal));
+    page.series({{"queue", queue}, {"why", "children"}}, static_cast<double>(counted.awaiting_children));
+  }
   show("kontiki_queue_dead_jobs",
        "Dead letters that nobody has handled, in the partitions that this broker leads.",
        &QueueMetrics::dead);

@@ -36,6 +36,11 @@ constexpr bool is_wait(StepKind kind) {
   return kind == StepKind::kSleep || kind == StepKind::kSignal || kind == StepKind::kCall;
 }
 
+// An open sleep or wait for a signal gets this state when its time is over.
+constexpr StepState state_after_time(StepKind kind) {
+  return kind == StepKind::kSleep ? StepState::kDone : StepState::kTimedOut;
+}
+
 // A job has one step for each key. Values, sleeps and calls share their names. Signals have their own, and so has the cursor.
 using StepKey = std::uint64_t;
 StepKey key_of_step(StepKind kind, std::string_view name);

@@ -16,7 +16,19 @@
 namespace kontiki::share {
 
 enum class JobState : std::int8_t { kReady, kLocked, kWaiting, kDead, kFinished };  // as in ListJobs
-enum class Why : std::int8_t { kNone, kDelay, kBackOff, kKey, kKeyLimit, kTransaction, kBatch };  // likewise
+// These are also as in ListJobs. A job that waits in a step is backing off here, and the broker tells the last three apart.
+enum class Why : std::int8_t {
+  kNone,
+  kDelay,
+  kBackOff,
+  kKey,
+  kKeyLimit,
+  kTransaction,
+  kBatch,
+  kSleep,
+  kSignal,
+  kChildren
+};
 
 struct Standing {
   JobState state = JobState::kReady;

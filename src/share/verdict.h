@@ -3,6 +3,7 @@
 #pragma once
 
 #include "model/ids.h"
+#include "model/job_step.h"
 #include "share/change.h"
 #include "share/groups.h"
 #include "share/settings.h"
@@ -27,6 +28,8 @@ struct Verdicts {
     ResultKind result_kind = ResultKind::kNull;  // of an acceptance
     std::string result = {};
     std::optional<std::string> progress = {};  // of an extension
+    // A dead letter names this step as failed.
+    std::optional<StepKey> failed_step = {};
   };
   std::string member = {};  // each take has its own
   VerdictKind kind = VerdictKind::kAccept;
@@ -51,7 +54,8 @@ struct Ruled {
   Change change = {};                // is_empty(): nothing to propose
 };
 
-// Whether the limits of a queue allow a late extension to lock this record again. It is asked once for each. Null: they do.
+// Whether a late verdict on this record counts, such as an extension under the limits of a queue. It is asked once for each.
+// Null: all do.
 using MayLock = std::function<bool(Offset)>;
 
 // Records below `log_start` are gone, and can only be accepted.

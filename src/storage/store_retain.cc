@@ -91,6 +91,7 @@ Index StoreParts::droppable(const Log& log, const Retention& retention, std::int
 // Commands at the log's start take no offset, so they need no agreement.
 Index StoreParts::droppable_now(const Log& log, const Retention& retention, std::int64_t wall_ms,
                                 Index up_to) const {
+  up_to = std::min(up_to, retention.keep_entries_from - 1);
   if (!retention.agreed_below) return droppable(log, retention, wall_ms, up_to);
   Retention agreed = retention;
   agreed.keep_from = std::max(retention.below, std::min(retention.keep_from, log.start.next_offset));

@@ -116,6 +116,8 @@ struct Retention {            // of a log; < 0 = unlimited
   Offset below{0};            // records below were deleted: their segments go whatever their age and size
   // Records from here on stay, whatever their age and size.
   Offset keep_from{std::numeric_limits<std::int64_t>::max()};
+  // Entries from here on stay in the log, or in held segments. That delays the expiry of no record.
+  Index keep_entries_from{std::numeric_limits<std::uint64_t>::max()};
   // It is set if the replicas share their start. The log then loses its front only up to `below`, and its held segments
   // lose expired records only below this offset. The limits just tell what else should go: see Store::expired().
   std::optional<Offset> agreed_below = {};

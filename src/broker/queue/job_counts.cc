@@ -35,6 +35,19 @@ void count_begun(const share::Window& window, Offset start, JobCounts& counts) {
   }
 }
 
+// A parked job whose time is over counts as ready, although the table of steps has not seen it wake yet.
+void count_waits_in_steps(const partition::WaitingJobs& waiting, JobCounts& counts) {
+  const auto take = [&counts](std::int64_t jobs) {
+    jobs = std::clamp<std::int64_t>(counts.backing_off, 0, jobs);
+    counts.backing_off -= jobs;
+    counts.delayed += jobs;
+    return jobs;
+  };
+  counts.in_steps.for_children = take(waiting.for_children);
+  counts.in_steps.for_signal = take(waiting.for_signal);
+  counts.in_steps.for_sleep = take(waiting.for_sleep);
+}
+
 template <class Visit>
 void for_each_led(ShardContext& shard, const metadata::Topic& topic, Visit visit) {
   for (const metadata::PartitionInfo& partition : topic.partitions)
@@ -55,6 +68,9 @@ JobCounts add_led_jobs(PartitionHost& host, const std::string& group, QueueMetri
   series.locked += counts.locked;
   series.waiting += counts.backing_off + counts.delayed + counts.behind_key;
   series.retrying += counts.backing_off;
+  series.sleeping += counts.in_steps.for_sleep;
+  series.awaiting_signal += counts.in_steps.for_signal;
+  series.awaiting_children += counts.in_steps.for_children;
   series.dead += counts.given_up;
   return counts;
 }
@@ -96,6 +112,8 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
   counts.first_near = backlog.first_near;
   counts.delayed = backlog.delayed + backlog.delayed_elsewhere + held_back;
   counts.followers = std::min(backlog.followers, backlog.delayed);
+  if (const partition::StepTable& steps = host.partition().steps(); group == steps.group())
+    count_waits_in_steps(steps.waiting(), counts);
   if (backlog.ready_since_ms >= 0)
     counts.oldest_ready_ms = std::max<std::int64_t>(wall_ms - backlog.ready_since_ms, 0);
   counts.blocked = backlog.blocking_jobs;

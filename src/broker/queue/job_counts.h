@@ -5,6 +5,7 @@
 #include "broker/shard/metrics.h"
 #include "model/ids.h"
 #include "model/job_limits.h"
+#include "partition/steps/step_table.h"
 
 #include <cstdint>
 #include <map>
@@ -31,6 +32,8 @@ struct JobCounts {
   BindingLimit limited_by = BindingLimit::kNone;
   // This part of `delayed` waits for a batch.
   std::int64_t followers = 0;
+  // These parts of `delayed` wait in a step.
+  partition::WaitingJobs in_steps = {};
 };
 
 // The host serves. A group that has not begun has finished nothing.

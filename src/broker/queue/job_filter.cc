@@ -3,6 +3,7 @@
 #include "broker/queue/job_search.h"
 #include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
+#include "broker/queue/steps/shown_waits.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
@@ -75,11 +76,16 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
     return {shard_.host(partition_)->partition().gaps(), from, end_};
   }
   bool wants(Why why) const { return request_.why == 0 || static_cast<Why>(request_.why) == why; }
+  // A job that waits in a step is backing off in the window.
+  bool wants_back_offs() const {
+    return wants(Why::kBackOff) || wants(Why::kSleep) || wants(Why::kSignal) || wants(Why::kChildren);
+  }
   bool is_beyond(const Place& place) const { return next_ && place >= *next_; }
 
   Place place_of(Offset job, Why why, std::int64_t due_ms) const {
     if (!request_.sorts_by_due) return {0, job};
-    return {why == Why::kDelay || why == Why::kBackOff ? due_ms : INT64_MAX, job};
+    const kafka::ListJobsResponse::Job shown{.why = static_cast<std::int8_t>(why), .due_ms = due_ms};
+    return {shown.place_ms(), job};
   }
 
   bool wants(const share::Page& page) {
@@ -88,8 +94,11 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
     const bool is_of_keys = page.wait == share::Wait::kKey;
     const Why first = is_of_keys ? Why::kKey : share::why_of(page.wait, all.first_due_ms);
     const Why last = is_of_keys ? Why::kKey : share::why_of(page.wait, all.last_due_ms);
-    return (wants(first) || wants(last) || (is_of_keys && wants(Why::kKeyLimit))) &&
-           place_of(all.highest, last, all.last_due_ms) >= from_ &&
+    const bool is_of_back_offs = page.wait == share::Wait::kBackOff;
+    const bool may_be_endless = is_of_back_offs && is_endless_wait(all.last_due_ms, shard_.clock().wall_ms());
+    return (wants(first) || wants(last) || (is_of_keys && wants(Why::kKeyLimit)) ||
+            (is_of_back_offs && wants_back_offs())) &&
+           place_of(all.highest, last, may_be_endless ? INT64_MAX : all.last_due_ms) >= from_ &&
            !is_beyond(place_of(all.lowest, first, all.first_due_ms)) &&
            share::may_have(look(), page, share::JobState::kWaiting);
   }
@@ -110,7 +119,9 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
   }
 
   // False if the job lies behind the last candidate.
-  bool offer(Offset job, const share::Standing& standing) {
+  bool offer(Offset job, share::Standing standing) {
+    if (standing.why == Why::kBackOff)
+      tell_wait_in_step(shard_.host(partition_)->partition().steps(), job, view_->now.wall_ms, standing);
     const Place place = place_of(job, standing.why, standing.due_ms);
     if (is_beyond(place)) return false;
     if (standing.state == share::JobState::kWaiting && wants(standing.why) && place >= from_ &&
@@ -123,11 +134,11 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
   void offer_in_memory(const share::JobView& view) {
     const Offset first = request_.sorts_by_due ? view.start : std::max(view.start, from_.second);
     const auto offer_job = [&](Offset job) { return offer(job, share::standing_of(view, job)); };
-    if (wants(Why::kBackOff) && view.window.backing_off_records() > 0)
+    if (wants_back_offs() && view.window.backing_off_records() > 0)
       for (const auto& [range_first, range] : view.window.ranges())
         for (Offset job = std::max(range_first, first);
              range.state == share::State::kBackingOff && job <= range.last; ++job)
-          if (!offer_job(job)) break;
+          if (!offer_job(job) && !request_.sorts_by_due) break;
     for (const bool behind_key : {false, true}) {
       const bool is_wanted =
           behind_key ? wants(Why::kKey) || wants(Why::kKeyLimit) : wants(Why::kDelay) || wants(Why::kBatch);

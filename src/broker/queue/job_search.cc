@@ -34,7 +34,7 @@ constexpr std::size_t kListedBytesMax = 1u << 20;
 constexpr std::size_t kListedHeaderBytes = 16;  // that each header counts beside its text
 
 static_assert(kafka::ListJobsRequest::kFinished == static_cast<int>(JobState::kFinished) &&
-              ListedJob::kBatch == static_cast<int>(share::Why::kBatch) &&
+              ListedJob::kChildren == static_cast<int>(share::Why::kChildren) &&
               ListedJob::kDropped == static_cast<int>(share::JobNotes::End::kDropped));
 
 // The value is about how many bytes the job has in the answer.
@@ -50,6 +50,7 @@ std::size_t copy_content(const RecordBatchView::Record& record, std::size_t byte
   if (record.key) job.key = copy(*record.key, bytes_max);
   if (record.value) job.value = copy(*record.value, bytes_max);
   for_each_header(record, [&](const RecordHeader& header) {
+    if (header.name == kLetterStepsHeader && bytes_max != std::size_t{INT32_MAX}) return;
     auto& shown = job.headers.emplace_back();
     shown.name = copy(as_bytes(header.name), header.name.size());
     if (header.value) shown.value = copy(*header.value, header.value->size());
@@ -361,6 +362,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
                   .timestamp_ms = batch_->is_log_append_time() ? batch_->max_timestamp() : record.timestamp};
     std::size_t bytes = query_.value_bytes_max ? copy_content(record, *query_.value_bytes_max, job) : 0;
     copy_standing(std::move(*at->second), job);
+    job.has_steps = !query_.of_letters && !host.partition().steps().places_of(offset).empty();
     if (host.queue_settings().takes_results && !show_stored_result(shard_, host, record, job)) return true;
     if (query_.value_bytes_max) show_progress(shard_, host, job);
     if (query_.value_bytes_max == std::size_t{INT32_MAX} && !query_.of_letters) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "broker/queue/moves/moved_batch.h"
+#include "broker/queue/steps/shown_waits.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/subscriptions.h"
@@ -104,6 +105,7 @@ void ShareHost::when_committed(ShareCommitted done) {
 void ShareHost::changed() {
   index_upkeep_.changed();
   followers_.changed();
+  step_waker_.changed();
 }
 
 void ShareHost::note_deleted() {
@@ -190,6 +192,7 @@ void ShareHost::refine(Offset job, share::Standing& standing) const {
     if (standing.end == share::JobNotes::End::kAccepted) standing.deliveries = -1;  // it has no note
     standing.end = share::JobNotes::End::kCancelled;
   }
+  tell_wait_in_step(base_.host().partition().steps(), job, base_.shard().clock().wall_ms(), standing);
   // An early release has set it aside.
   if (base_.host().partition().moves().waiting_in(job, job + 1) > 0)
     standing = {.state = share::JobState::kWaiting, .why = share::Why::kDelay};
@@ -230,6 +233,8 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
         if (error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty())
           answer.suspects = share::suspects_among(
               answer.acquired, share::lost_by_notes(noted->partition().job_notes()), answer.tries);
+        if (error == ErrorCode::kNone && noted != nullptr)
+          answer.with_steps = jobs_with_steps(noted->partition().steps(), answer.acquired);
         done(error, std::move(answer));
       });
 }

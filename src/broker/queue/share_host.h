@@ -11,6 +11,7 @@
 #include "broker/queue/sharing/letters.h"
 #include "broker/queue/sharing/members.h"
 #include "broker/queue/sharing/rulings.h"
+#include "broker/queue/steps/step_requests.h"
 #include "share/standing.h"
 
 #include <optional>
@@ -55,6 +56,8 @@ class ShareHost {
   QueueLimits& limits() { return limits_; }
   Members& members() { return members_; }
   JobAdmin& job_admin() { return job_admin_; }
+  StepKeeper& steps() { return steps_; }
+  StepRequests& step_requests() { return step_requests_; }
 
   // See QueueEvents.
   void appended(const Slice& batch);
@@ -80,9 +83,12 @@ class ShareHost {
   TriesReader tries_{base_};
   Acquirer acquirer_{base_, journal_, locks_, starts_, index_upkeep_, limits_, tries_};
   Members members_{base_, locks_, acquirer_};
-  Rulings rulings_{base_, revocations_, journal_, locks_, index_upkeep_.parking(), limits_, tries_};
-  JobAdmin job_admin_{base_, revocations_, journal_, locks_, starts_, index_upkeep_};
+  StepKeeper steps_{base_, revocations_};
+  Rulings rulings_{base_, revocations_, journal_, locks_, index_upkeep_.parking(), limits_, tries_, steps_};
+  JobAdmin job_admin_{base_, revocations_, journal_, locks_, starts_, index_upkeep_, steps_};
   Followers followers_{base_, journal_, locks_, starts_, index_upkeep_, job_admin_};
+  StepWaker step_waker_{base_, locks_, index_upkeep_.parking()};
+  StepRequests step_requests_{base_, revocations_, steps_, rulings_, step_waker_};
 };
 
 }  // namespace kontiki::broker

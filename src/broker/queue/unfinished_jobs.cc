@@ -57,6 +57,15 @@ share::Part part_with_letters(const PartitionHost& host, const std::string& grou
   return part;
 }
 
+// A restored back-off would lack its wait, so no signal could end it. A ready job comes once, and its worker waits again.
+void show_waiting_as_ready(const partition::StepTable& steps, const StepKeeper& keeper, UnfinishedRun& run) {
+  const auto waits = [&](Offset job) { return keeper.has_uncommitted(job) || steps.awaited_by(job); };
+  const bool first_waits = waits(run.first);
+  for (Offset job = run.first + 1; job <= run.last; ++job)
+    if (first_waits || waits(job)) run.last = job - 1;
+  if (first_waits) run.due_ms = run.deliveries == 0 ? kDueAlready : 0;
+}
+
 UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Offset from, Offset end,
                                std::size_t runs_max, const ParkedRuns& parked,
                                const DoubtfulFollowers& followers, ShardContext& shard) {
@@ -92,6 +101,8 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
       run.last = std::min(run.last, std::max(at, ranked - 1));
       if (ranked == at) run.rank = window->rank_of(at);
     }
+    if (run.due_ms > kDueAlready && group == host.name().topic && !host.share()->steps().is_unused())
+      show_waiting_as_ready(host.partition().steps(), host.share()->steps(), run);
     // A doubtful follower loses its tries, its back-off and its rank.
     if (part.state != share::State::kFinished && followers.limit(run.first, run.last))
       run = {run.first, run.last};

@@ -14,6 +14,11 @@ storage::RecordFilter::Left left_whole(const Entry& entry) {
   return {.payload = entry.payload, .record_bytes = {static_cast<std::uint32_t>(entry.payload.size())}};
 }
 
+// Pages and steps are the commands that the state points to.
+std::int64_t live_commands_in(const partition::Partition& state, Index first, Index last) {
+  return state.share_groups().live_pages_in(first, last) + state.steps().live_entries_in(first, last);
+}
+
 }  // namespace
 
 JobRecordFilter::Needed JobRecordFilter::needed_in(const storage::EntrySpan& span) const {
@@ -22,15 +27,14 @@ JobRecordFilter::Needed JobRecordFilter::needed_in(const storage::EntrySpan& spa
       span.has_expired
           ? partition::NeededOffsets(partition_, rules_()).count(span.from, span.to)
           : partition::NeededOffsets::Count{.sum = span.to - kept, .is_whole = kept == span.from};
-  const std::int64_t pages = partition_.share_groups().live_pages_in(span.first, span.last);
-  return {.count = static_cast<std::uint64_t>(records.sum + pages), .is_whole = records.is_whole};
+  const std::int64_t commands = live_commands_in(partition_, span.first, span.last);
+  return {.count = static_cast<std::uint64_t>(records.sum + commands), .is_whole = records.is_whole};
 }
 
 JobRecordFilter::Left JobRecordFilter::sift(const Entry& entry, bool has_expired) const {
   const EntryHeader& header = entry.header;
   if (header.kind != EntryKind::kData)
-    return partition_.share_groups().live_pages_in(header.index, header.index) > 0 ? left_whole(entry)
-                                                                                   : Left();
+    return live_commands_in(partition_, header.index, header.index) > 0 ? left_whole(entry) : Left();
   if (header.next_offset() <= partition_.deleted_below()) return {};
   const auto batch = RecordBatchView::parse(entry.payload.bytes());
   if (!batch) return left_whole(entry);

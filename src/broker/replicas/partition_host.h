@@ -199,7 +199,8 @@ class PartitionHost final : public PartitionContext {
   Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
                    const partition::UniqueJobs* jobs = nullptr,
                    const partition::JoinJobBatches* joins = nullptr,
-                   const partition::AnnounceChildren* children = nullptr);
+                   const partition::AnnounceChildren* children = nullptr,
+                   std::span<const partition::SaveSteps> steps = {});
   // partition_intake.cc
   intake::Arrival arrival(intake::Origin origin) const;
   intake::Budget unpacking_budget() const;

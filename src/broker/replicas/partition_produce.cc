@@ -160,7 +160,8 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
 PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partition::Admission& admission,
                                                ProduceDone& done, const partition::UniqueJobs* jobs,
                                                const partition::JoinJobBatches* joins,
-                                               const partition::AnnounceChildren* children) {
+                                               const partition::AnnounceChildren* children,
+                                               std::span<const partition::SaveSteps> steps) {
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return Progress::kNoRoom;
   partition_.stamp(batch.writable(), admission);
@@ -176,7 +177,15 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
                      .payload = batch,
                      .offset_count = admission.offset_count,
                      .max_timestamp = admission.max_timestamp};
-  const auto proposals = std::span(all).first(count);
+  std::span<const multiraft::Proposal> proposals = std::span(all).first(count);
+  // The steps come first, so that no job can be committed without its own.
+  std::vector<multiraft::Proposal> with_steps;
+  if (!steps.empty()) {
+    for (const partition::SaveSteps& save : steps)
+      with_steps.push_back({.kind = EntryKind::kCommand, .payload = partition::encode(save)});
+    with_steps.append_range(proposals);
+    proposals = with_steps;
+  }
   const Term term = replica_->term();
   const auto index = replica_->propose(proposals);
   if (!index) {

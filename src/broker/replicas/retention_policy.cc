@@ -148,6 +148,10 @@ bool RetentionPolicy::keeps_unfinished() const {
 
 void RetentionPolicy::adjust(storage::Retention& retention) const {
   adjust_for_jobs(retention);
+  // No object has a step, and those of a redriven job stand before its record.
+  if (host_.replica() != nullptr && !state().steps().is_empty())
+    if (const auto entry = state().steps().next_live_entry(host_.replica()->log_start().index + 1))
+      retention.keep_entries_from = *entry;
   if (shares_start()) adjust_for_shared_start(retention);
   if (!state().is_tiered()) return;
   const multiraft::Replica* replica = host_.replica();

@@ -22,7 +22,7 @@ Finding state_finding(FindingKind kind, NodeId broker) {
       {},
       is_full
           ? fmt::format(
-                "unique ids, tokens, batches and delayed records have used up state.memory.bytes of broker {}",
+                "unique ids, tokens, batches, steps and delayed records have used up state.memory.bytes of broker {}",
                 broker.value)
           : fmt::format(
                 "the state of partitions, such as unique ids, takes over three quarters of state.memory.bytes of broker {}",
@@ -41,7 +41,7 @@ StateBytes StateBytes::of(const partition::Partition& partition) {
   StateBytes bytes{
       .charged = (ids.applied.size() + ids.tokens.size()) * kTimedId + ids.until.size() * kUntilId +
                  partition.moves().waiting().size() * kDelayed + partition.batches().bytes() +
-                 partition.children().bytes() + partition.calls().bytes(),
+                 partition.steps().bytes() + partition.children().bytes() + partition.calls().bytes(),
       .other = partition.producers().size() * kProducer + partition.transactions().fates_bytes() +
                partition.tier().rows().size() * sizeof(partition::ObjectRow)};
   for (const auto& [group, window] : partition.share_groups().windows())

@@ -22,7 +22,7 @@ class ShardContext;
 
 // An estimate.
 struct StateBytes {
-  std::size_t charged = 0;  // ids, tokens, batches and delayed records: a refusal stops their growth
+  std::size_t charged = 0;  // ids, tokens, batches, steps and delayed records: a refusal stops them
   std::size_t other = 0;    // producers, share groups, indexes and aborted transactions: only for the warning
   // The bytes and the number of the indexes of results. They have a bound of their own, so all() leaves them out.
   std::size_t results = 0;

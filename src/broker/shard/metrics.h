@@ -147,6 +147,10 @@ struct QueueMetrics {
   std::int64_t locked = 0;
   std::int64_t waiting = 0;
   std::int64_t retrying = 0;  // a part of `waiting`
+  // These parts of `waiting` wait in a step.
+  std::int64_t sleeping = 0;
+  std::int64_t awaiting_signal = 0;
+  std::int64_t awaiting_children = 0;
   std::int64_t dead = 0;
   std::int64_t oldest_ready_ms = 0;
   std::int64_t written = 0;    // the sum of the end offsets

@@ -67,7 +67,7 @@ struct RedriveDeadLettersResponse {
   //   TOPIC_AUTHORIZATION_FAILED   a right for its target or origin is missing
   //   RESOURCE_NOT_FOUND           it only points to its record, which is deleted
   //   GROUP_ID_NOT_FOUND           its subscription is deleted
-  //   INVALID_RECORD               it has no key, and the target is compacted
+  //   INVALID_RECORD               it has no key, and the target is compacted; or its steps are damaged
   //   INVALID_RECORD_STATE         its ttl is over, its unique id is taken, or it follows a batch that its target lacks
   //   MESSAGE_TOO_LARGE            it exceeds max.message.bytes of the target
   //   POLICY_VIOLATION             too many letters that are done lie between open ones

@@ -24,6 +24,8 @@ struct SaveSteps {
   std::vector<StepKey> awaited = {};
   // The job is about to become a dead letter because of these.
   std::vector<StepKey> failed = {};
+  // An operator ends these sleeps and waits for signals before their time, if they are open.
+  std::vector<StepKey> ended = {};
   // The job stops waiting, although none of its waits has ended.
   bool wakes = false;
   friend bool operator==(const SaveSteps&, const SaveSteps&) = default;

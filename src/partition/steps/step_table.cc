@@ -35,8 +35,7 @@ void put_step(std::vector<StepPlace>& places, const JobStep& step, Index entry) 
   else if (place->state != StepState::kOpen && place->kind != StepKind::kCursor)
     return;
   place->entry = entry;
-  place->value_bytes = static_cast<std::uint32_t>(
-      step.kind == StepKind::kCall ? counted_bytes_of_call(step.value.bytes()) : step.value.size());
+  place->value_bytes = counted_bytes_of(step);
   place->kind = step.kind;
   place->state = step.state;
   place->is_awaited = place->is_awaited && is_wait(step.kind);
@@ -60,6 +59,11 @@ struct StepPlaceFields {
 };
 
 }  // namespace
+
+std::uint32_t counted_bytes_of(const JobStep& step) {
+  return static_cast<std::uint32_t>(step.kind == StepKind::kCall ? counted_bytes_of_call(step.value.bytes())
+                                                                 : step.value.size());
+}
 
 // ---- queries --------------------------------------------------------------------------------------------
 
@@ -95,6 +99,12 @@ bool StepTable::has_waits(Offset job) const {
 std::int64_t StepTable::live_entries_in(Index first, Index last) const {
   const Index end = std::min(last, Index(static_cast<std::uint64_t>(share::kOffsetMax.value)));
   return entries_.empty() || first > end ? 0 : entries_.count_in(as_bit(first), as_bit(end));
+}
+
+std::optional<Index> StepTable::next_live_entry(Index from) const {
+  return entries_.next(as_bit(from)).transform([](Offset bit) {
+    return Index(static_cast<std::uint64_t>(bit.value));
+  });
 }
 
 std::size_t StepTable::bytes() const {
@@ -151,6 +161,8 @@ void StepTable::apply(const SaveSteps& save, Index entry) {
       if (!save.awaited.empty())
         place.is_awaited = is_wait(place.kind) && std::ranges::contains(save.awaited, place.key);
       if (is_wait(place.kind) && std::ranges::contains(save.failed, place.key)) place.has_failed = true;
+      if (place.state == StepState::kOpen && std::ranges::contains(save.ended, place.key))
+        place.state = state_after_time(place.kind);
     }
     if (std::ranges::contains(places, entry, &StepPlace::entry)) entries_.insert(as_bit(entry));
     if (!save.awaited.empty()) due_.erase(save.job, save.job);

@@ -22,10 +22,10 @@ namespace kontiki::partition {
 
 // One step of one job. A million jobs may sleep, so it is small.
 struct StepPlace {
-  // This entry is a SaveSteps with the step.
+  // This entry is a SaveSteps with the step. A later command may have changed `state` and `has_failed`.
   Index entry;
   StepKey key = 0;
-  // So many bytes count against the job's limit.
+  // This is counted_bytes_of() the step.
   std::uint32_t value_bytes = 0;
   // The job lies so far behind the first offset of its block.
   std::uint8_t in_block = 0;
@@ -35,6 +35,9 @@ struct StepPlace {
   bool has_failed : 1 = false;
   friend bool operator==(const StepPlace&, const StepPlace&) = default;
 };
+
+// So many bytes of the step count against the job's limit.
+std::uint32_t counted_bytes_of(const JobStep& step);
 
 // How many jobs wait, by the kind that awaited_by() tells.
 struct WaitingJobs {
@@ -48,7 +51,7 @@ struct WaitingJobs {
 
 class StepTable {
  public:
-  // The table's memory stays below this, so that a snapshot fits into a frame. The leader refuses further steps.
+  // From this size on, the leader lets no further job begin with steps. That bounds the partition's snapshot.
   static constexpr std::size_t kBytesMax = 64u << 20;
 
   bool is_empty() const { return blocks_.empty(); }
@@ -67,6 +70,7 @@ class StepTable {
   const share::OffsetBitmap& due() const { return due_; }
   // How many of these entries of the log have a step of the table.
   std::int64_t live_entries_in(Index first, Index last) const;
+  std::optional<Index> next_live_entry(Index from) const;
   // This is an estimate of the memory.
   std::size_t bytes() const;
 

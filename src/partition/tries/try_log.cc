@@ -72,6 +72,9 @@ void TryLog::note(const Command& command, const share::Groups& groups, const sha
   if (const auto* change = std::get_if<share::Change>(&command)) return note_change(*change, false);
   if (const auto* plan = std::get_if<MovePlan>(&command)) return note_change(plan->share_change(), true);
   if (const auto* noted = std::get_if<share::NoteJobs>(&command)) announce(*noted);
+  if (const auto* save = std::get_if<SaveSteps>(&command); save != nullptr && !save->awaited.empty())
+    if (const auto at = isolate(save->job, save->job); at != running_.end() && at->first == save->job)
+      at->second.current.outcome = TryOutcome::kSnoozed;
   const auto note_all = [&](const auto& one) {
     if constexpr (requires { one.changes; })
       for (const share::Change& change : one.changes) note_change(change, true);
@@ -156,6 +159,10 @@ void TryLog::end_tries(const Step& step, const share::Part& part) {
   for (auto at = isolate(part.first, part.last); at != running_.end() && at->first <= part.last;
        at = running_.erase(at)) {
     JobTry& ended = at->second.current;
+    // A SaveSteps has announced a wait. The job's steps tell of it, and its history keeps the room for failed tries.
+    if (ended.outcome == kSnoozed && step.verdict == share::VerdictKind::kGiveBack &&
+        !step.revoked.contains(at->first))
+      continue;
     ended.outcome = step.revoked.contains(at->first) ? kCancelled : step.outcome_of(part, at->second);
     ended.ended_ms = step.ms();
     if (ended.outcome == kAccepted || ended.outcome == kReturned)

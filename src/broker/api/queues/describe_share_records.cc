@@ -86,6 +86,9 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
   shown.backing_off = counts.backing_off;
   shown.delayed = counts.delayed;
   shown.followers = counts.followers;
+  shown.sleeping = counts.in_steps.for_sleep;
+  shown.awaiting_signal = counts.in_steps.for_signal;
+  shown.awaiting_children = counts.in_steps.for_children;
   shown.oldest_ready_ms = counts.oldest_ready_ms;
   shown.end_offset = host.partition().high_watermark().value;
   shown.gap_offsets = shown.end_offset - host.partition().messages_from(Offset(0));

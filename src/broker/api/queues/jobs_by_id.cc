@@ -43,7 +43,7 @@ bool is_sound_listing(const kafka::ListJobsRequest& request) {
   const bool takes_filter = request.state == Request::kWaiting ||
                             (request.state == Request::kUnfinished && !request.has_waiting_filter());
   if ((request.has_filter() && !takes_filter) || request.why < 0 ||
-      request.why > kafka::ListJobsResponse::Job::kBatch)
+      request.why > kafka::ListJobsResponse::Job::kChildren)
     return false;
   if (request.priority != -1 && (request.state != Request::kReady || request.priority < 0 ||
                                  request.priority >= std::ssize(kPriorities)))

@@ -237,6 +237,12 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       return unexpected(
           Refusal{ErrorCode::kInvalidRecordState,
                   "an unfinished job has its unique id; redrive it when that job has ended, or drop it"});
+    const auto steps =
+        stays_letter || request_.from_start || !target->queue.rules ? Slice() : steps_to_continue(letter);
+    if (!steps)
+      return unexpected(
+          Refusal{ErrorCode::kInvalidRecord,
+                  "its steps are damaged; `kontiki dlq redrive --from-start` runs it without them"});
     const auto pointer = letter.facts.is_pointer ? std::optional(only_record(letter.pointer)) : std::nullopt;
     NewRecord record = stays_letter
                            ? letter_again(content, pointer, target->queue, now_ms)
@@ -248,7 +254,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       const bool is_unpacked_there =
           target->queue.rules || target->queue.has_ttl || !target->queue.delivery_topic.empty();
       if (!codec || (codec != Codec::kNone && is_unpacked_there &&
-                     record.size() > shard_.options().limits.decompressed_bytes_max))
+                     record.size() + steps->size() > shard_.options().limits.decompressed_bytes_max))
         return unexpected(
             Refusal{ErrorCode::kMessageTooLarge, "it is larger than max.message.bytes of its target"});
       target_ = target->partition;
@@ -256,6 +262,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       bytes_ = RecordBatchView::kHeaderBytes;
     }
     if (expires_ms && !has_expired) record.add({kTtlHeader, as_bytes(std::to_string(*expires_ms - now_ms))});
+    if (!steps->empty()) record.add({kRedriveStepsHeader, steps->bytes()});
     // The letters of Connect and Spring go back as they came.
     if (!stays_letter && !letter.facts.group.empty()) mark_as_redriven(record, content, target->only_group);
     if (!stays_letter && target->queue.rules &&

@@ -54,7 +54,7 @@ NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
   for_each_header(content, [&](const RecordHeader& header) {
     const std::string_view name = header.name;
     const bool is_of_redrive =
-        name == kafka::kRedrivesHeader || name == kafka::kRedriveGroupHeader || name == kReturnedHeader;
+        name == kafka::kRedrivesHeader || counts_only_when_moved(name) || name == kReturnedHeader;
     // A batch lives in one queue.
     if (kept == LetterHeaders::kNone && target.rules && is_batch_header(name)) return;
     if (would_delay_or_expire(name, target) || is_of_redrive ||
@@ -74,6 +74,14 @@ void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, st
   if (!group.empty()) job.add({kafka::kRedriveGroupHeader, as_bytes(group)});
 }
 
+std::optional<Slice> steps_to_continue(const RedrivenLetter& letter) {
+  if (letter.facts.group.empty()) return Slice();
+  const auto header = kafka::last_header(
+      only_record(letter.facts.is_pointer ? letter.pointer : letter.content), kLetterStepsHeader);
+  if (!header) return Slice();
+  return decode_steps(header->value.value_or(Bytes())).transform(steps_after_redrive).transform(encode_steps);
+}
+
 Offset earlier_offset(const kafka::DeadLetter& letter, const metadata::Topic& queue) {
   const bool is_same_queue = !letter.topic_id || letter.topic_id == queue.id ||
                              (queue.copy && std::ranges::count(queue.copy->lineage(), *letter.topic_id) > 0);
@@ -90,7 +98,7 @@ NewRecord letter_again(const RecordBatchView::Record& content,
                        const metadata::QueueSettings& target, std::int64_t now_ms) {
   NewRecord letter(now_ms, content.key, content.value);
   for_each_header(content, [&](const RecordHeader& header) {
-    if (would_delay_or_expire(header.name, target) || header.name == kafka::kRedriveGroupHeader) return;
+    if (would_delay_or_expire(header.name, target) || counts_only_when_moved(header.name)) return;
     if (!pointer || !header.name.starts_with(kafka::kShareLetterPrefix))
       letter.add(header);
     else if (const auto earlier = kafka::as_earlier_header(header.name))

@@ -34,6 +34,8 @@ NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
                     const metadata::QueueSettings& target, std::int64_t now_ms);
 // Adds the number of this redrive, and the only group that may get the job, unless `group` is empty.
 void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, std::string_view group);
+// The encoded steps that the letter's job keeps. They are empty if it has none. None: the letter's header is damaged.
+std::optional<Slice> steps_to_continue(const RedrivenLetter& letter);
 // The offset that the letter's job had in this queue. It is one that no job has if the queue was made anew since.
 Offset earlier_offset(const kafka::DeadLetter& letter, const metadata::Topic& queue);
 // A member or a follower gets the offset that it had in its queue.

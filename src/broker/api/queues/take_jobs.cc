@@ -11,6 +11,8 @@
 #include "broker/api/queues/unsent_records.h"
 #include "broker/api/run_table.h"
 #include "broker/replicas/partition_host.h"
+#include "metadata/levels.h"
+#include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/subscriptions.h"
 
@@ -85,6 +87,7 @@ TakeJobsResponse answer_to_take(ShardContext& shard, const TakeJobsRequest& requ
     response.allows_prefetch = place.answer.allows_prefetch;
     shown.tells_suspects = place.answer.suspects.has_value();
     if (place.answer.suspects) shown.suspects = std::move(*place.answer.suspects);
+    shown.with_steps = std::move(place.answer.with_steps);
     shown.records.emplace(std::move(place.answer.batches));
     for (const share::Part& part : place.answer.acquired)
       shown.acquired_records.push_back({part.first.value, part.last.value, part.deliveries});
@@ -128,6 +131,9 @@ struct TakeUnderWay {
     const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
     response.keeps_results |=
         topic != nullptr && topic->name == request.group_id && metadata::results_ms_of(topic->configs) > 0;
+    response.keeps_steps = topic != nullptr && topic->name == request.group_id &&
+                           shard.cluster().level() >= metadata::kLevelOfSteps &&
+                           metadata::is_queue(topic->configs);
     respond(response);
   }
 

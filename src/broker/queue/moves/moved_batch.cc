@@ -33,7 +33,19 @@ std::optional<std::string> key_in(const NewRecord& moved) {
   return key;
 }
 
+// The job may have died for another reason, before any worker has missed its steps.
+std::string reason_with_loss(std::string_view reason, std::int32_t lost) {
+  if (lost == 0) return std::string(reason);
+  std::string told = reason_of_lost_steps(lost);
+  if (!reason.empty() && reason != told) told.append("; ").append(reason);
+  return told;
+}
+
 }  // namespace
+
+bool counts_only_when_moved(std::string_view header) {
+  return header == kafka::kRedriveGroupHeader || header == kRedriveStepsHeader;
+}
 
 std::string_view cause_text(share::Cause cause) {
   if (cause == share::Cause::kRejected) return "rejected";
@@ -46,8 +58,7 @@ NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms)
   const bool is_relative = partition::RecordTimes::of(original).delivery_delay_ms.has_value();
   for_each_header(original, [&](const RecordHeader& header) {
     const bool is_time = header.name == kDeliveryTimeHeader || header.name == kDeliveryDelayHeader;
-    // A client may have copied this header from a job. It would count in the moved batch.
-    if (header.name == kafka::kRedriveGroupHeader) return;
+    if (counts_only_when_moved(header.name)) return;
     if (!is_relative || !is_time) copy.add(header);
   });
   if (is_relative) copy.add({kDeliveryTimeHeader, as_bytes(std::to_string(due_ms))});
@@ -76,7 +87,7 @@ std::size_t visit_chosen(const RecordBatchView& batch, Offset first,
 
 MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id,
                        std::int64_t now_ms, std::size_t bytes_max, bool has_arrivals,
-                       const partition::Histories* histories)
+                       const partition::Histories* histories, const LetterSteps* steps)
     : source_(std::move(source)),
       source_id_(source_id),
       replica_(plan.group),
@@ -92,6 +103,8 @@ MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, T
           {.offset = at, .deliveries = part.deliveries, .cause = part.cause, .reason = part.reason});
   if (histories != nullptr && plan.group == source_.topic && !plan.has_results())
     for (Item& item : items_) item.history = histories->of(item.offset);
+  for (Item& item : items_)
+    if (const auto* of_job = steps == nullptr ? nullptr : steps->find(item.offset)) item.steps = *of_job;
   if (!plan.is_delay() && !plan.copies_records && !has_arrivals) skip_to(plan.last_offset() + 1);
 }
 
@@ -176,7 +189,9 @@ std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,
   if (original != nullptr)
     for_each_header(*original, [&](const RecordHeader& header) {
       if (!header.name.starts_with(kafka::kShareLetterPrefix)) {
-        if (header.name != kafka::kRedriveGroupHeader) letter.add(header);
+        if (!counts_only_when_moved(header.name)) letter.add(header);
+      } else if (header.name == kLetterStepsHeader && !is_letter) {
+        // A client has copied the steps of another job.
       } else if (const auto earlier = kafka::as_earlier_header(header.name)) {
         letter.add({*earlier, header.value});
       }
@@ -192,7 +207,9 @@ std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,
   add("message", cause_text(item.cause));
   if (hops > 0) letter.add({kafka::kLetterHopsHeader, as_bytes(std::to_string(hops))});
   const auto [reason, output] = share::split_reason(item.reason);
-  if (!reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(reason)});
+  const std::string told = reason_with_loss(reason, item.steps.lost);
+  if (!told.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(told)});
+  if (!item.steps.steps.empty()) letter.add({kLetterStepsHeader, item.steps.steps.bytes()});
   if (!output.empty()) letter.add({kafka::kLetterOutputHeader, as_bytes(output)});
   if (item.history != JobHistory()) letter.add({kLetterHistoryHeader, as_bytes(history_text(item.history))});
   if (original != nullptr && replica_ == source_.topic)

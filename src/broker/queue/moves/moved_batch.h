@@ -2,6 +2,7 @@
 // owner reads the log where next() says. Pure; owned by a RecordMover.
 #pragma once
 
+#include "broker/queue/steps/letter_steps.h"
 #include "model/record_headers.h"
 #include "partition/move_commands.h"
 #include "partition/tries/histories.h"
@@ -13,6 +14,9 @@
 #include <vector>
 
 namespace kontiki::broker {
+
+// A client may have copied such a header from another record. So no move passes it on.
+bool counts_only_when_moved(std::string_view header);
 
 // The copy of a delayed record for its target.
 struct DueCopy {
@@ -31,9 +35,10 @@ class MovedBatch {
  public:
   // Dead letters get the timestamp `now_ms`. The batch ends before the record that would make it larger than
   // `bytes_max`, though not before its first. `has_arrivals`: the source may hold dead letters itself.
-  // The letters of a queue's own group get their tries from `histories`, which is read only here.
+  // The letters of a queue's own group get their tries from `histories`, and their `steps`. Both are read only here.
   MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id, std::int64_t now_ms,
-             std::size_t bytes_max, bool has_arrivals, const partition::Histories* histories = nullptr);
+             std::size_t bytes_max, bool has_arrivals, const partition::Histories* histories = nullptr,
+             const LetterSteps* steps = nullptr);
 
   std::optional<Offset> next() const;  // to be read; none: the batch is complete
   bool wants(const RecordBatchView& batch) const { return next() && *next() < offset_behind(batch); }
@@ -63,6 +68,7 @@ class MovedBatch {
     share::Cause cause = share::Cause::kNone;
     std::string reason = {};
     JobHistory history = {};
+    LetterSteps::OfJob steps = {};
     std::optional<NewRecord> record = {};
   };
   void fill(const RecordBatchView::Record* original);  // the next item; null: its record is gone

@@ -12,7 +12,7 @@
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
-#include <limits>
+#include <utility>
 
 namespace kontiki::broker {
 
@@ -89,12 +89,23 @@ void RecordMover::redrive(partition::MovePlan plan, Delivered done) {
   move.delivered = std::move(done);
 }
 
+bool RecordMover::begin_reading(Move& move) {
+  const ReadSteps read = move.steps.read(host_, move.plan, &wake_up_);
+  if (read.error != kafka::ErrorCode::kNone) {
+    failed("the steps of a job cannot be read");
+    wake(kLookMs);
+  }
+  if (!read.is_read()) return false;
+  move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(),
+                       std::exchange(move.batch_bytes_max, SIZE_MAX),
+                       host_.partition().moves().has_arrivals(), &host_.tries().histories(), &move.steps);
+  move.steps = {};
+  return true;
+}
+
 bool RecordMover::read_records(Move& move) {
   constexpr std::size_t kAtOnceBytes = 4u << 10;  // the next record may lie far ahead
-  if (!move.reading)
-    move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(),
-                         std::numeric_limits<std::size_t>::max(), host_.partition().moves().has_arrivals(),
-                         &host_.tries().histories());
+  if (!move.reading && !begin_reading(move)) return false;
   move.reading->skip_to(host_.log_start());
   std::size_t bytes = take_read_ahead(move);
   while (const auto from = move.reading->next()) {

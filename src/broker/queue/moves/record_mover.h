@@ -69,6 +69,9 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
     enum class Stage : std::uint8_t { kRead, kSend, kSending, kEnd };
     partition::MovePlan plan;  // its number is 0 until it is proposed
     Stage stage = Stage::kRead;
+    // A plan that is not proposed yet names only the records that fit into so many bytes.
+    std::size_t batch_bytes_max = SIZE_MAX;
+    LetterSteps steps;
     std::optional<MovedBatch> reading;
     Slice batch;
     std::int64_t retry_us = 0;           // monotonic
@@ -123,6 +126,8 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   void step();
   bool advance(Move& move);       // true: it is over
   bool read_records(Move& move);  // true: all are read
+  // Returns false if the mover is woken when it may try again.
+  bool begin_reading(Move& move);
   // Gives the move the copies that were read ahead. The value is their size.
   std::size_t take_read_ahead(Move& move);
   // False if the partition of its keys is not settled yet, or is busy with another move.

@@ -195,9 +195,9 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
     left -= last - first + 1;
     return left > 0;
   });
+  LetterSteps::limit(move.plan, host_.partition().steps());
   // The sizes of the records show only when they are read. The plan then names those that fit.
-  move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(), target->batch_bytes_max,
-                       host_.partition().moves().has_arrivals(), &host_.tries().histories());
+  move.batch_bytes_max = target->batch_bytes_max;
 }
 
 // This broker's metadata may be behind. So a missing setting or topic never ends a record: it waits.

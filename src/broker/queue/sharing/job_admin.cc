@@ -161,7 +161,26 @@ void JobAdmin::steer(Request job_admin, SteeredDone done) {
   for (const share::Change& change : note.changes)
     all_parts.insert(all_parts.end(), change.parts.begin(), change.parts.end());
   if (!log_.live().has_room_for(all_parts)) return done(ErrorCode::kPolicyViolation, 0);
+  if (!job_admin.cancels && !job_admin.releases && !end_waits(all_parts))
+    return done(ErrorCode::kRequestTimedOut, 0);
   propose_steering(note, job_admin.releases, std::move(done));
+}
+
+// The end of a wait wakes its job, also if the run itself is not committed.
+bool JobAdmin::end_waits(const std::vector<share::Part>& run) {
+  if (steps_.is_unused()) return true;
+  std::vector<partition::SaveSteps> endings;
+  for (const share::Part& part : run)
+    for (Offset job = part.first; job <= part.last; ++job) {
+      if (steps_.has_uncommitted(job)) return false;
+      partition::SaveSteps ending{.job = job};
+      for (const partition::StepPlace& place : host_.partition().steps().places_of(job))
+        if (place.is_awaited && place.kind != StepKind::kCall) ending.ended.push_back(place.key);
+      if (!ending.ended.empty()) endings.push_back(std::move(ending));
+    }
+  for (partition::SaveSteps& ending : endings)
+    if (log_.may_propose()) steps_.propose(std::move(ending), nullptr);
+  return log_.may_propose();
 }
 
 void JobAdmin::propose_steering(const share::NoteJobs& note, bool releases, SteeredDone done) {

@@ -7,6 +7,7 @@
 #include "broker/queue/sharing/group_starts.h"
 #include "broker/queue/sharing/index_upkeep.h"
 #include "broker/queue/sharing/share_part.h"
+#include "broker/queue/steps/step_keeper.h"
 #include "partition/command.h"
 
 #include <cstddef>
@@ -23,13 +24,14 @@ namespace kontiki::broker {
 class JobAdmin : SharePart {
  public:
   JobAdmin(const SharePart& base, Revocations& revocations, JobJournal& journal, Locks& locks,
-           GroupStarts& starts, IndexUpkeep& index_upkeep)
+           GroupStarts& starts, IndexUpkeep& index_upkeep, StepKeeper& steps)
       : SharePart(base),
         revocations_(revocations),
         journal_(journal),
         locks_(locks),
         starts_(starts),
-        index_upkeep_(index_upkeep) {}
+        index_upkeep_(index_upkeep),
+        steps_(steps) {}
 
   struct Request {
     bool cancels = false;  // otherwise it runs them now
@@ -70,6 +72,8 @@ class JobAdmin : SharePart {
   share::NoteJobs cancellation_of(const std::vector<Offset>& jobs) const;
   share::NoteJobs run_of(const std::vector<Offset>& jobs, bool runs_followers) const;
   share::NoteJobs release_of(const std::vector<Offset>& jobs) const;
+  // Ends the sleeps and the waits for signals of the jobs that a run makes ready. Returns false if it is too early for that.
+  bool end_waits(const std::vector<share::Part>& run);
   void propose_steering(const share::NoteJobs& note, bool releases, SteeredDone done);
 
   Revocations& revocations_;
@@ -77,6 +81,7 @@ class JobAdmin : SharePart {
   Locks& locks_;
   GroupStarts& starts_;
   IndexUpkeep& index_upkeep_;
+  StepKeeper& steps_;
   std::multiset<std::int64_t> cancelling_;  // tokens; bounded by the proposed commands
 };
 

@@ -88,6 +88,27 @@ void Rulings::rule(std::string group, share::Verdicts verdicts, RuledDone done) 
   });
 }
 
+share::MayLock Rulings::late_verdict_guard(const std::string& group, share::VerdictKind kind) {
+  share::MayLock of_limits = limits_.lock_guard(group, kind);
+  if (steps_.is_unused() || group != host_.name().topic) return of_limits;
+  return [this, may_lock = std::move(of_limits)](Offset job) {
+    return !steps_.may_have_waited(job) && (!may_lock || may_lock(job));
+  };
+}
+
+// Only a dead letter needs the mark. A further try must get the same failure again.
+void Rulings::note_failed_steps(const std::string& group, const share::Verdicts& verdicts,
+                                const share::Ruled& ruled) {
+  if (steps_.is_unused() || group != host_.name().topic) return;
+  for (const share::Verdicts::Record& record : verdicts.records) {
+    if (!record.failed_step || host_.partition().steps().find(record.offset, *record.failed_step) == nullptr)
+      continue;
+    const auto part = std::ranges::lower_bound(ruled.change.parts, record.offset, {}, &share::Part::last);
+    if (part != ruled.change.parts.end() && part->first <= record.offset && part->is_dead())
+      steps_.propose({.job = record.offset, .failed = {*record.failed_step}}, nullptr);
+  }
+}
+
 void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts, RuledDone done) {
   // A late verdict counts, and only the job's row knows whether it names the last delivery.
   if (std::vector<Offset> parked = parked_among(log_.live(), group, verdicts); !parked.empty())
@@ -103,10 +124,11 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
   if (verdicts.kind == share::VerdictKind::kExtend && !settings.renew_acknowledge_enable)
     return done(ErrorCode::kInvalidRecordState, {});
   share::Ruled ruled = share::rule(log_.live(), group, verdicts, settings, host_.log_start(),
-                                   limits_.lock_guard(group, verdicts.kind));
+                                   late_verdict_guard(group, verdicts.kind));
   if (!ruled.change.is_empty() && !log_.live().has_room_for(ruled.change.parts))
     return done(ErrorCode::kRequestTimedOut, {});
   journal_.note_verdicts(group, verdicts, ruled);
+  note_failed_steps(group, verdicts, ruled);
   reports_.note_progress(group, verdicts, ruled);
   const bool changes = !ruled.change.is_empty();
   count_verdicts(shard_.metrics().share, verdicts.kind, ruled.change);

@@ -56,6 +56,8 @@ struct ShareAnswer {
   bool has_children = false;
   // See share::suspects_among().
   std::optional<std::vector<std::int64_t>> suspects = {};
+  // These of a take's jobs have steps. They rise.
+  std::vector<std::int64_t> with_steps = {};
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
   bool is_over_limit =
       false;                // there are records, and the group may lock no more: see share::Groups::room_of()

@@ -83,9 +83,10 @@ void TryMeter::read_jobs(const RecordBatchView& batch, std::span<const share::Pa
       alike.name = name;
     }
     alike.last = job;
-    // A snoozed or returned job comes with the same count again.
+    // A snoozed, returned or woken job comes with the same count again.
     const partition::TryLog& tries = host_.tries();
-    if (part->deliveries != 1 || tries.histories().next(job) == job || tries.started_ms(job) >= 0)
+    if (part->deliveries != 1 || tries.histories().next(job) == job || tries.started_ms(job) >= 0 ||
+        host_.partition().steps().has_waits(job))
       return true;
     const auto headers = partition::RecordTimes::of(record);
     const auto times = partition::JobTimes::of(host_.id(), batch, record, headers);

@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <string>
 
 namespace kontiki::broker {
 
@@ -30,6 +31,9 @@ struct ReadSteps {
 
   bool is_read() const { return !pending && error == kafka::ErrorCode::kNone; }
 };
+
+// The dead letter of a job with lost steps has this reason.
+std::string reason_of_lost_steps(std::int32_t lost);
 
 class StepsReader {
  public:

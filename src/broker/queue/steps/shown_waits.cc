@@ -1,0 +1,33 @@
+#include "broker/queue/steps/shown_waits.h"
+
+#include <algorithm>
+
+namespace kontiki::broker {
+
+std::vector<std::int64_t> jobs_with_steps(const partition::StepTable& table,
+                                          std::span<const share::Part> jobs) {
+  std::vector<std::int64_t> found;
+  if (table.is_empty()) return found;
+  for (const share::Part& part : jobs)
+    for (auto job = table.next_job(part.first); job && *job <= part.last; job = table.next_job(*job + 1))
+      found.push_back(job->value);
+  std::ranges::sort(found);
+  return found;
+}
+
+bool is_endless_wait(std::int64_t due_ms, std::int64_t wall_ms) {
+  return due_ms - wall_ms > 2 * kStepWaitMsMax;
+}
+
+void tell_wait_in_step(const partition::StepTable& table, Offset job, std::int64_t wall_ms,
+                       share::Standing& standing) {
+  using share::Why;
+  const auto kind = standing.why == Why::kBackOff ? table.awaited_by(job) : std::nullopt;
+  if (!kind) return;
+  standing.why = kind == StepKind::kSleep    ? Why::kSleep
+                 : kind == StepKind::kSignal ? Why::kSignal
+                                             : Why::kChildren;
+  if (is_endless_wait(standing.due_ms, wall_ms)) standing.due_ms = -1;
+}
+
+}  // namespace kontiki::broker
