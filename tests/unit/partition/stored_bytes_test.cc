@@ -14,6 +14,11 @@ share::Change change_with_taker() {
   return change;
 }
 
+SaveSteps steps_of_job() {
+  const JobStep step{StepKind::kSignal, StepState::kOpen, "go", Slice::copy_of("v"), 4, 5, true};
+  return {"g", Offset(9), {step}, {step.key()}, {6}, {7}, true};
+}
+
 // No two fields of a command have the same value, so that a change of their order shows.
 TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
   using share::State;
@@ -52,6 +57,7 @@ TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
       share::NoteJobs{
           "g", Offset(1), {{Offset(2), Offset(3), "why"}}, {finished}, 4, 5, {Offset(6)}, {change}},
       change_with_taker(),
+      steps_of_job(),
   };
   support::PinnedBytes pins;
   for (const Command& command : commands) pins.add_command(command, decode);
@@ -96,6 +102,7 @@ TEST(PartitionStoredBytes, SnapshotsAreThoseOfReleasedVersions) {
              share::NoteJobs{
                  "g", Offset(1), {{Offset(2), Offset(3), "why"}}, {}, 4, 5, {Offset(6), Offset(7)}, {ends}}});
   pin_after(18, {change_with_taker()});
+  pin_after(19, {steps_of_job()});
   pins.check("partition-snapshots.hex");
 }
 
