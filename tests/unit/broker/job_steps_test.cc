@@ -219,7 +219,8 @@ TEST_F(JobStepsTest, ARunEndsASleepAndTimesAWaitOut) {
   add();
   ASSERT_EQ(wait(take(), {signal_within(-1)}), ErrorCode::kNone);
   ASSERT_TRUE(is_parked(30));
-  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {30, 40}}).changed, 2);
+  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {30, 40}}).changed, 0);
+  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {30, 40}, .ends_waits = true}).changed, 2);
   EXPECT_EQ(signal(40, "late"), ErrorCode::kDuplicateResource);
   const std::vector<Held> jobs = take_all();
   ASSERT_THAT(jobs, SizeIs(2));

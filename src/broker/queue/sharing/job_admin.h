@@ -42,6 +42,8 @@ class JobAdmin : SharePart {
     bool spares_locked = false;
     // A run also releases the jobs that wait for a batch.
     bool runs_followers = false;
+    // A run also ends the waits of jobs in their steps.
+    bool ends_waits = false;
   };
   // `done` runs after the commit, with the number of jobs that have changed. REQUEST_TIMED_OUT: call again.
   // POLICY_VIOLATION: the windows have no room for further gaps.
