@@ -81,7 +81,7 @@ help:
 	@echo 'make ecosystem           frameworks and tools of other makers, with real brokers (ONLY=spring: one script of tests/ecosystem)'
 	@echo 'make beside-kafka        the same requests to Kafka itself and to Kontiki, and mirrors of Kafka 4 and 3.9 (needs Java)'
 	@echo 'make kafka-support       write docs/reference/kafka-support.md anew'
-	@echo 'make bench               measure Kontiki beside its peers, and write the pages of figures (25 minutes; ARGS=--list, ARGS="--scenario jobs")'
+	@echo 'make bench               measure Kontiki beside its peers, and write the pages of figures (40 minutes; ARGS=--list, ARGS="--scenario jobs")'
 	@echo 'make build PRESET=p TARGETS=...   just build (release, debug, asan, tsan, fuzz)'
 	@echo 'make check               formatting, layers, house rules and links;   make tidy: clang-tidy, flake8, mypy'
 	@echo 'make format FILES=...    reformat;   make clean: remove build/'

@@ -72,7 +72,7 @@ test_packages=(
 bench_packages=(
     python3-matplotlib
     redis-server
-    postgresql python3-celery python3-redis
+    postgresql
     nginx libnginx-mod-http-echo  # They serve the objects of tiered topics.
 )
 java_packages=()  # for Kafka and its clients, which tools/kafka.py fetches

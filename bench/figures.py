@@ -1,11 +1,13 @@
 #!/usr/bin/python3 -B
 """Writes figures.md and queue-figures.md from the results of one build on one machine.
 
-If several runs have a scenario, the last one that did not fail counts.
+If several runs have a scenario, the last one that did not fail counts. A section that no run has measured stays,
+and names its own version and machine.
 """
 import argparse
 import json
 import math
+import re
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -15,11 +17,14 @@ from typing import Any
 import cells
 import plots
 import table
+import ways.page
 from scenarios import Line, lines_of
 
 Report = dict[str, Any]
 MARK = "†"
 NO_FIGURE = "no figure"
+NOT_MEASURED = "This run has not measured it."
+SUBJECT, OLDER = "These are the figures of ", "This section is from an earlier run, of "
 PLOT = "peers.svg"
 BUILDS = {"tuned": "the packages' [tuned build](../docs/develop/hacking.md#the-tuned-build)",
           "release": "the build of `make run`"}
@@ -61,10 +66,33 @@ PAGES = [
         Section("Compaction", ("compaction",), "Producers send 1,000 messages a second to another topic."),
         Section("Backups", ("bucket", "bucket_memory"), "The S3 server runs on the same machine.")]),
     Page("queue-figures.md", "Figures of queues", "[The log](figures.md) has its own page.", [
-        Section("Libraries", ("libraries", "library_speed", "flows"),
-                "Each side has one server, one client process, and jobs of 100 bytes with a handler that does nothing. "
+        Section("The TypeScript library", ("libraries",),
+                "Each side has one server and one client process, with default settings apart from the concurrency. "
+                "Jobs have 100 bytes and a handler that does nothing, unless the load says otherwise. "
                 "Kontiki flushes each add, lock and verdict. BullMQ runs on Redis unless its column says otherwise. "
-                "It keeps every finished job, which is its default. Only Kontiki's worker prefetches.",
+                "It keeps every finished job, which is its default.",
+                is_optional=False),
+        Section("The Python library", ("python_libraries",),
+                "The jobs are the same. Celery acknowledges a job after its handler, as the others do.",
+                is_optional=False),
+        Section("Results, and the option prefetch", ("library_speed",),
+                "These are loads of the TypeScript library. Only Kontiki's worker has that option.",
+                is_optional=False),
+        Section("Batches", ("flows",), "A rate counts members and followers. BullMQ runs them as flows."),
+        Section("Steps", ("steps", "sleepers"),
+                "One Node process has 64 callers and the worker. A caller adds a job, and waits for its result. "
+                "Kontiki and DBOS flush each step. Temporal keeps its state in memory here, and stores local "
+                "activities only when the job ends. [The peers](peers/README.md#steps) has their settings.",
+                is_optional=False),
+        Section("Pipelines", ("pipelines", "waiting_parents"),
+                "One Node process has 64 callers, and a worker for each of two queues. A caller adds a parent, and "
+                "waits for its result. A rate counts only the parents. BullMQ runs them as flows.",
+                is_optional=False),
+        Section("Each way to use a queue", ("ways",),
+                "One caller makes one call after another at one server. A cell has the jobs a second, with their "
+                "ratio to BullMQ's in bold. Below that is the CPU time of client and server for each job, with its "
+                "ratio to the least one among Kontiki's cells of that row. BullMQ's Redis does not flush. "
+                "[The method](README.md#the-table-of-all-ways) explains the rows.",
                 is_optional=False),
         Section("HTTP and SQS", ("jobs",),
                 "Workers without a library empty a backlog of jobs of 100 bytes at one server. `next` accepts a job "
@@ -160,14 +188,27 @@ def listed(report: Report, name: str, marks: Marks) -> Iterator[str]:
         yield row([one["what"].strip(), value, beside])
 
 
-def section(part: Section, sources: dict[str, Report], plot: str) -> Iterator[str]:
+def kept_section(part: Section, old_page: str) -> str:
+    """The section as the old page has it, with the version and the machine of its figures. Empty if there is none."""
+    found = re.search(rf"^## {re.escape(part.title)}\n\n(.*?)^## ", old_page, re.MULTILINE | re.DOTALL)
+    subject = re.search(rf"^{SUBJECT}(.*? of memory\.)", old_page, re.MULTILINE)
+    if not found or not subject or NOT_MEASURED in found[1]:
+        return ""
+    origin = "" if found[1].startswith(OLDER) else f"{OLDER}{subject[1]}\n\n"
+    return f"## {part.title}\n\n{origin}{found[1].rstrip()}\n"
+
+
+def section(part: Section, sources: dict[str, Report], plot: str, old_page: str) -> Iterator[str]:
     # The scenario `replay` is a part of `tiering`.
     names = [name for name in part.scenarios if name in sources and (name != "replay" or "tiering" not in sources)]
+    if not names and (kept := kept_section(part, old_page)):
+        yield kept
+        return
     if part.is_optional and not names:
         return
     yield f"## {part.title}\n\n{part.text}\n"
     yield from (f"    {command}" for command in dict.fromkeys(sources[name]["command"] for name in names))
-    yield "" if names else "This run has not measured it.\n"
+    yield "" if names else f"{NOT_MEASURED}\n"
     if plot and "peers" in names:
         yield f"![Messages a second of each product]({plot})\n"
     marks, lines, notes = Marks(), [], {}
@@ -177,6 +218,8 @@ def section(part: Section, sources: dict[str, Report], plot: str) -> Iterator[st
         result = report["scenarios"][name]
         if "error" in result:
             notes[f"`{name}`"] = "it has failed in this run"
+        elif name == "ways":
+            yield from (row(texts) if texts else "" for texts in ways.page.rows(lines_of(result), rounded, marks.of))
         elif result["lines"]:
             noise = list(table.crowding(result, report["machine"]["cores"]))
             lines += [(line, noise) for line in lines_of(result)]
@@ -208,16 +251,17 @@ def machine_section(report: Report) -> Iterator[str]:
         yield row([name, f"{rounded(value)} {unit}"])
 
 
-def page_text(page: Page, reports: list[Report], sources: dict[str, Report], plot: str) -> str:
+def page_text(page: Page, reports: list[Report], sources: dict[str, Report], plot: str, old_page: str) -> str:
     first = reports[0]
     machine = first["machine"]
     lines = [f"# {page.title}\n",
-             f"These are the figures of Kontiki {first['version']}, in {BUILDS.get(first['build'], 'a custom build')}. "
+             f"{SUBJECT}Kontiki {first['version']}, in {BUILDS.get(first['build'], 'a custom build')}. "
              f"Servers and clients share one machine: {machine['cores']} cores of {machine['processor']}, and "
              f"{machine['memory_bytes'] / 2**30:.0f} GiB of memory. [Measure your own](README.md). {page.other_page}\n",
              *(["**This run had tiny counts, so its figures mean nothing.**\n"] if first["tiny"] else []),
              f"{HOW_TO_READ}\n",
-             *(line for part in page.sections for line in section(part, sources, plot)), *machine_section(first)]
+             *(line for part in page.sections for line in section(part, sources, plot, old_page)),
+             *machine_section(first)]
     return "\n".join(lines) + "\n"
 
 
@@ -232,12 +276,16 @@ def write_pages(reports: list[Report], folder: Path, with_plot: bool = True) -> 
     for report in reports:
         sources |= {name: report for name, result in report["scenarios"].items()
                     if name not in sources or "error" not in result}
-    (folder / PLOT).unlink(missing_ok=True)
+    if "peers" in sources:
+        (folder / PLOT).unlink(missing_ok=True)
     peers = lines_of(sources["peers"]["scenarios"]["peers"]) if "peers" in sources else []
     has_plot = with_plot and peers and plots.draw([one for one in peers if one.table == peers[0].table], folder / PLOT)
     for page in PAGES:
-        (folder / page.name).write_text(page_text(page, reports, sources, PLOT if has_plot else ""))
-        print(folder / page.name)
+        path = folder / page.name
+        old_page = path.read_text() if path.exists() else ""
+        if not old_page or any(name in sources for part in page.sections for name in part.scenarios):
+            path.write_text(page_text(page, reports, sources, PLOT if has_plot else "", old_page))
+            print(path)
 
 
 def main() -> None:

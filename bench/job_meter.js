@@ -1,5 +1,6 @@
 // Measures a load of jobs. Its argument is Options as JSON. It prints a run, as `kontiki_bench load` does.
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -9,9 +10,12 @@ import { setTimeout as sleep } from "node:timers/promises";
  * @property {"kontiki" | "redis" | "postgres"} [store] of library_workers.js
  * @property {boolean} [results] each job gives its data as its result
  * @property {boolean} [priorities] the jobs spread over five levels
- * @property {number} [members] the jobs come in batches of this size, each with a follower
+ * @property {number} [members] of each batch, which also has a follower; or the children of each parent
+ * @property {number} [callers] of step_workers.js. Each adds a job, and waits for its result
+ * @property {number} [connections] of DBOS
+ * @property {string} [folder] for Temporal's bundle
  * @property {number} [prefetch] of Kontiki's worker
- * @property {[number, number]} [jobMs] the shortest and the longest time of a job that a caller waits for
+ * @property {[number, number]} [jobMs] the shortest and the longest time of a handler
  * @property {string} server HOST:PORT
  * @property {string} queue
  * @property {number} workers
@@ -21,11 +25,15 @@ import { setTimeout as sleep } from "node:timers/promises";
  * @property {number} warmup seconds
  * @property {number} seconds
  * @property {number[]} watch the servers' processes
- * @property {string} modules the folder with BullMQ's node_modules
+ * @property {string} modules the folder with the peer's node_modules
+ * @property {string} tree the checkout with Kontiki's library
  */
 /** @type {Options} */
 export const options = JSON.parse(process.argv[2]);
 export const [host, port] = options.server.split(":");
+/** @param {string} name of Kontiki's package, or of a peer's */
+export const load = (name) =>
+  createRequire(name === "kontiki" ? `${options.tree}/clients/typescript/` : `${options.modules}/`)(name);
 const TICKS_PER_SECOND = 100;
 export const FILLED_AT_ONCE = 1000;
 const PERCENTILES = { min: 0, p50: 50, p90: 90, p95: 95, p99: 99, "p99.9": 99.9, "p99.99": 99.99, max: 100 };

@@ -1,63 +1,6 @@
 // The workers of the scenario `jobs`, in one process: BullMQ's, or plain keep-alive sockets that speak HTTP or SQS.
-import { createRequire } from "node:module";
-import { connect } from "node:net";
-import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_meter.js";
-
-/** One connection with one request at a time. */
-class Connection {
-  socket = connect({ host, port: Number(port), noDelay: true });
-  text = "";
-  /** @type {(body: string) => void} */
-  answer = () => {};
-
-  constructor() {
-    this.socket.on("data", (bytes) => this.received(bytes.toString("latin1")));
-    this.socket.on("end", () => this.fail("the broker has closed a connection"));
-  }
-
-  /** @param {string} why */
-  fail(why) {
-    throw new Error(`${options.kind}: ${why}`);
-  }
-
-  /** @param {string} piece */
-  received(piece) {
-    const isLast = piece.endsWith("0\r\n\r\n");
-    this.text += piece;
-    const start = this.text.indexOf("\r\n\r\n") + 4;
-    if (start < 4) return;
-    const length = /Content-Length: (\d+)/.exec(this.text.slice(0, start));
-    if (length ? this.text.length < start + Number(length[1]) : !isLast) return;
-    if (!this.text.startsWith("HTTP/1.1 200")) this.fail(this.text.slice(0, 1000));
-    const body = this.text.slice(start);
-    this.text = "";
-    // JSON has no line end of this kind, so every second part is the size of a chunk.
-    const unchunked = (/** @type {string} */ _, /** @type {number} */ place) => place % 2 === 1;
-    this.answer(length ? body : body.split("\r\n").filter(unchunked).join(""));
-  }
-
-  /**
-   * @param {string} path
-   * @param {object | string} [body] a string is JSON already
-   * @param {string} [fields]
-   * @returns {Promise<any>}
-   */
-  post(path, body = "", fields = "") {
-    const text = typeof body === "string" ? body : JSON.stringify(body);
-    const head = `POST ${path} HTTP/1.1\r\nHost: localhost\r\n${fields}Content-Length: ${text.length}\r\n\r\n`;
-    this.socket.write(head + text, "latin1");
-    return new Promise((resolve) => (this.answer = (answer) => resolve(JSON.parse(answer))));
-  }
-
-  /**
-   * @param {string} action
-   * @param {object} fields
-   */
-  sqs(action, fields) {
-    const head = `Content-Type: application/x-amz-json-1.0\r\nX-Amz-Target: AmazonSQS.${action}\r\n`;
-    return this.post("/", { QueueUrl: `http://localhost/000000000000/${options.queue}`, ...fields }, head);
-  }
-}
+import { FILLED_AT_ONCE, host, load, meter, options, port, printRun } from "./job_meter.js";
+import { Connection } from "./plain_http.js";
 
 /** @param {{messages: {receipt: string}[]}} answer */
 const receiptsOf = (answer) => answer.messages.map((message) => message.receipt);
@@ -116,7 +59,7 @@ async function fill() {
   return added;
 }
 
-const bullmq = () => createRequire(`${options.modules}/`)("bullmq");
+const bullmq = () => load("bullmq");
 // Redis keeps no finished job, and the stream of events stays short.
 const BULLMQ = { connection: { host, port: Number(port) }, streams: { events: { maxLen: 1 } } };
 

@@ -1,49 +1,81 @@
-"""A Python worker of the scenario `libraries`: library_worker.py POOL SERVER QUEUE JOBS TALLY.
+"""A worker of the scenario `python_libraries`: library_worker.py POOL SERVER QUEUE JOBS SLOTS HAS_PROCESSES TALLY.
 
-POOL is `kontiki`, or one of Celery's pools. It adds so many jobs, and then appends a byte to the file TALLY for each.
-POOL:2 has two child processes.
+POOL is `kontiki`, `dramatiq`, `bullmq`, or one of Celery's pools. The worker adds so many jobs, and then appends
+a byte to the file TALLY for each.
 """
+import asyncio
 import os
+import signal
 import sys
-from pathlib import Path
+from dataclasses import dataclass
 
-CONCURRENCY = 16
 DATA = "x" * 100
 
 
-def work_with_kontiki(processes: int | None, server: str, queue: str, jobs: int, tally: int) -> None:
-    sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "clients/python"))
+@dataclass
+class Work:
+    pool: str
+    server: str
+    queue: str
+    jobs: int
+    slots: int
+    has_processes: bool
+    tally: int
+
+    def count(self, _: object) -> None:
+        os.write(self.tally, b".")
+
+
+def with_kontiki(work: Work) -> None:
     import kontiki
-    client = kontiki.Client([f"http://{server}"])
-    client.queue(queue).ensure()
-    client.queue(queue).add_many([{"name": "job", "data": DATA}] * jobs)
-    worker = kontiki.Worker(client, [queue], concurrency=processes or CONCURRENCY, processes=processes,
-                            start_method="fork" if processes else None)
-    worker.handle("job", lambda _: os.write(tally, b"."))
+    client = kontiki.Client([f"http://{work.server}"])
+    client.queue(work.queue).add_many([{"name": "job", "data": DATA}] * work.jobs)
+    worker = kontiki.Worker(client, [work.queue], concurrency=work.slots,
+                            processes=work.slots if work.has_processes else None,
+                            start_method="fork" if work.has_processes else None)
+    worker.handle("job", lambda job: work.count(job))
     worker.run()
 
 
-def work_with_celery(pool: str, concurrency: int, server: str, queue: str, jobs: int, tally: int) -> None:
+def with_celery(work: Work) -> None:
     import celery
-    words = ["worker", f"--pool={pool}", f"--concurrency={concurrency}", "--without-mingle", "--without-gossip"]
-    app = celery.Celery(broker=f"redis://{server}", task_acks_late=True, task_default_queue=queue)
-
-    @app.task(name="job")
-    def job(_: str) -> None:
-        os.write(tally, b".")
-    for _ in range(jobs):
+    app = celery.Celery(broker=f"redis://{work.server}", task_acks_late=True, task_default_queue=work.queue)
+    job = app.task(name="job")(lambda data: work.count(data))
+    for _ in range(work.jobs):
         job.delay(DATA)
-    app.worker_main(words)
+    app.worker_main(["worker", f"--pool={work.pool}", f"--concurrency={work.slots}", "--without-mingle",
+                     "--without-gossip"])
 
 
-def main(pool: str, server: str, queue: str, jobs: str, tally_file: str) -> None:
-    tally = os.open(tally_file, os.O_WRONLY | os.O_APPEND)
-    pool, _, count = pool.partition(":")
-    processes = int(count) if count else None
-    if pool == "kontiki":
-        work_with_kontiki(processes, server, queue, int(jobs), tally)
+def with_dramatiq(work: Work) -> None:
+    import dramatiq
+    from dramatiq.brokers.redis import RedisBroker
+    broker = RedisBroker(url=f"redis://{work.server}")
+    job = dramatiq.actor(lambda data: work.count(data), actor_name="job", queue_name=work.queue, broker=broker)
+    for _ in range(work.jobs):
+        job.send(DATA)
+    broker.emit_after("process_boot")
+    dramatiq.Worker(broker, worker_threads=work.slots).start()
+    signal.pause()
+
+
+async def with_bullmq(work: Work) -> None:
+    import bullmq
+
+    async def handle(job: object, _: str) -> None:
+        work.count(job)
+    settings: dict[str, object] = {"connection": f"redis://{work.server}"}
+    await bullmq.Queue(work.queue, settings).addBulk([{"name": "job", "data": DATA}] * work.jobs)
+    await bullmq.Worker(work.queue, handle, {**settings, "concurrency": work.slots, "autorun": False}).run()
+
+
+def main(pool: str, server: str, queue: str, jobs: str, slots: str, has_processes: str, tally: str) -> None:
+    work = Work(pool, server, queue, int(jobs), int(slots), has_processes == "1",
+                os.open(tally, os.O_WRONLY | os.O_APPEND))
+    if pool == "bullmq":
+        asyncio.run(with_bullmq(work))
     else:
-        work_with_celery(pool, processes or CONCURRENCY, server, queue, int(jobs), tally)
+        {"kontiki": with_kontiki, "dramatiq": with_dramatiq}.get(pool, with_celery)(work)
 
 
 if __name__ == "__main__":

@@ -1,8 +1,7 @@
 // The loads of the scenarios `libraries`, `library_speed`, `flows` and `costs`, through Kontiki's library or BullMQ.
 import { EventEmitter, once } from "node:events";
-import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
-import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_meter.js";
+import { FILLED_AT_ONCE, host, load, meter, options, port, printRun } from "./job_meter.js";
 
 /**
  * @typedef {object} Library
@@ -18,10 +17,11 @@ const LEVELS = ["highest", "high", "normal", "low", "lowest"];
 const FLOWS_AT_ONCE = 8;
 /** The broker and the worker are idle again after this time. */
 const REST_MS = 2;
+const PAUSE_MS = 200;
 
 /** @returns {Library} */
 function openKontiki() {
-  const { Client, Worker } = createRequire(new URL("../clients/typescript/", import.meta.url))("kontiki");
+  const { Client, Worker } = load("kontiki");
   const client = new Client([`http://${options.server}`]);
   const queue = client.queue(options.queue);
   return {
@@ -41,9 +41,7 @@ function openKontiki() {
 
 /** @returns {Library} */
 function openBullmq() {
-  const { FlowProducer, Queue, QueueEvents, Worker, createPostgresBackend } = createRequire(`${options.modules}/`)(
-    "bullmq",
-  );
+  const { FlowProducer, Queue, QueueEvents, Worker, createPostgresBackend } = load("bullmq");
   const backend = options.store === "postgres" ? createPostgresBackend : undefined;
   const connection = { host, port: Number(port), ...(backend && { user: "postgres", migrate: true }) };
   const queue = new Queue(options.queue, { connection }, backend);
@@ -124,6 +122,7 @@ async function takeTime() {
 }
 
 async function count() {
+  if (options.jobMs) await takeTime();
   meter.done += 1;
   return options.results ? data : undefined;
 }
@@ -196,8 +195,33 @@ function timeStarts(isFollower) {
   return library.work(handle, keepStarting());
 }
 
+/** Prints the broker's flushes between each add and its handler. */
+async function countFlushes() {
+  const starts = new EventEmitter();
+  const soFar = async () => {
+    const metrics = await (await fetch(`http://${options.server}/metrics`)).text();
+    return [...metrics.matchAll(/^kontiki_wal_flushes_total\S* (\S+)/gm)].reduce(
+      (sum, line) => sum + Number(line[1]),
+      0,
+    );
+  };
+  const flushes = /** @type {number[]} */ ([]);
+  const addAfterPauses = async () => {
+    while (flushes.length <= options.backlog) {
+      await sleep(PAUSE_MS);
+      const before = await soFar();
+      const [[after]] = await Promise.all([once(starts, "start"), library.add(data)]);
+      flushes.push(after - before);
+    }
+  };
+  await library.work(async () => void starts.emit("start", await soFar()), addAfterPauses());
+  // The first job has waited for the worker's start.
+  console.log(JSON.stringify({ flushes: flushes.slice(1) }));
+}
+
 /** @type {Record<string, () => Promise<unknown>>} */
 const KINDS = {
+  flushes: countFlushes,
   async fill() {
     if (options.members) return fillWithFlows(options.members);
     for (let left = options.backlog; left > 0; left -= FILLED_AT_ONCE) {

@@ -16,6 +16,8 @@ from unittest import mock
 import field
 import figures
 import table
+import ways
+import ways.page
 from peers.contenders import KAFKA, KONTIKI, NATS, REDIS
 from scenarios import Line, Result, Row, Side, job_rates, peers
 from turns import Turns
@@ -133,6 +135,37 @@ class Contents(unittest.TestCase):
         self.assertNotIn("run 100", text)
         self.assertIn("`costs`: it has failed", text)
         self.assertIn("This run has not measured it.", text)
+
+    def test_a_section_that_was_not_measured_keeps_its_version_and_machine(self):
+        def run(version, **results):
+            one = report(**results) | {"version": version}
+            one["machine"]["processor"] = f"the processor of {version}"
+            figures.write_pages([one], Path(folder), with_plot=False)
+            return [Path(folder, page.name).read_text() for page in figures.PAGES]
+        with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()):
+            first_log, _ = run("1.0", costs=one_line(side(100), side(1)))
+            run("2.0", jobs=one_line(side(200), side(1)))
+            log, queues = run("3.0", libraries=one_line(side(300), side(1)))
+        self.assertEqual(log, first_log)
+        sections = {text.partition("\n")[0]: text for text in queues.split("\n## ")}
+        for title, version, rate in ("What a server costs", "1.0", 100), ("HTTP and SQS", "2.0", 200):
+            self.assertEqual(re.findall(r"Kontiki (\d\.0),.*processor of (\d\.0)", sections[title]), [(version,) * 2])
+            self.assertIn(f"| {rate} (one turn) |", sections[title])
+        self.assertNotIn("earlier run", sections["The TypeScript library"])
+
+    def test_a_way_stands_beside_bullmq_and_the_best_of_its_row(self):
+        title = ways.page.title_of(next(ways.cells(["add,100KB,million"])))
+        result = Result(lines=[
+            Line(title, "an add", {"Python": side(100), "Kafka": side(400), "BullMQ": side(200)}),
+            Line(title + ways.page.CPU, "an add", {"Python": side(30), "Kafka": side(10), "BullMQ": side(5)})])
+        text = pages(report(ways=result))
+        self.assertIn("| 100 KB, beside a million | Python |", text)
+        self.assertEqual(cells_of(text, "an add"), ["100/s (**0.500**)<br>30.0 us (3.00)", "", "", "", "",
+                                                    "400/s (**2.00**)<br>10.0 us (1.00)", "200/s<br>5.00 us"])
+
+    def test_names_choose_cells(self):
+        self.assertEqual(list(ways.cells(["bulk,python,100kb,million", "backup,SQS"])),
+                         [ways.Cell("million", "bulk", "100KB", "Python")])
 
     def test_two_builds_make_no_page(self):
         with self.assertRaisesRegex(SystemExit, "differ in their broker"):

@@ -27,6 +27,11 @@ def program():
     return os.environ.get("KONTIKI_TEST_BENCH", str(ROOT / "build/release/kontiki_bench"))
 
 
+def compile_library(tree: Path = ROOT) -> None:
+    """Compiles the TypeScript library of a checkout, unless it is up to date."""
+    subprocess.run([str(tree / "tools/libraries.sh"), "compile"], check=True)
+
+
 def broker_version() -> str:
     done = subprocess.run([os.environ["KONTIKI"], "version"], capture_output=True, text=True, check=True)
     return done.stdout.split()[1]

@@ -23,9 +23,10 @@ import figures
 import machine
 import rig
 import table
-from scenarios import (Result, buckets, builds, cluster, compaction, costs, depth, erasure, failover, features, flows, job_libraries,
-                       job_priorities, job_rates, kept_results, library_speed, many_queues, outbox, peers, retrying, share_groups,
-                       tiering)
+import ways
+from scenarios import (Result, all_ways, buckets, builds, cluster, compaction, costs, depth, erasure, failover, features, flows,
+                       job_libraries, job_priorities, job_rates, kept_results, library_speed, many_queues, outbox, peers, pipelines,
+                       python_library, retrying, share_groups, steps, tiering)
 
 
 def by_name(*scenarios):
@@ -33,7 +34,9 @@ def by_name(*scenarios):
 
 
 # `peers` comes last, and gets the time that is left.
-FOR_PAGES = by_name(job_rates.jobs, job_libraries.libraries, library_speed.library_speed, costs.costs, peers.peers)
+FOR_PAGES = by_name(job_rates.jobs, job_libraries.libraries, python_library.python_libraries, library_speed.library_speed,
+                    steps.steps, steps.sleepers, pipelines.pipelines, pipelines.waiting_parents, all_ways.ways, costs.costs,
+                    peers.peers)
 WITHOUT_DOWNLOADS = FOR_PAGES | by_name(
     builds.other_build, failover.failover, cluster.idle, features.tls, features.transactions, compaction.compaction,
     flows.flows, flows.batch_limits, depth.depth, job_priorities.priorities, retrying.retrying, kept_results.kept_results,
@@ -56,6 +59,7 @@ class Bench:
         # A client that yields starves on a machine that runs other tests, and its connections time out.
         self.clients_yield = not options.tiny
         self.peers = options.peer or [""]  # parts of their names
+        self.cells = options.cell or []
         self.cores = len(os.sched_getaffinity(0))
 
     def seconds_left(self):
@@ -79,21 +83,33 @@ class Bench:
         return max(TINY_COUNT_MIN, number // TINY_SHARE) if self.tiny else number
 
 
+def cell_choice(text: str) -> str:
+    if not any(ways.cells([text])):
+        names = "; ".join(", ".join(axis) for axis in ways.AXES)
+        raise argparse.ArgumentTypeError(f"no cell has all of '{text}'. Give at most one name of each group: {names}")
+    return text
+
+
 def parse():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--scenario", action="append", choices=list(NAMED), help="only this one; may be given again")
     parser.add_argument("--seconds", type=float, default=10, help="of each measurement (default 10)")
-    parser.add_argument("--minutes", type=float, default=24, help="of the whole run: peers takes rounds until then (default 24)")
+    parser.add_argument("--minutes", type=float, default=24, help="peers takes rounds until then, and for half as long at least (default 24)")
     parser.add_argument("--tries", type=int, default=1, help="a noisy scenario is repeated until it has had so many (default 1)")
     parser.add_argument("--limit-seconds", type=float, default=0.5, help="of each measurement of the machine's limits")
     parser.add_argument("--peer", action="append", metavar="NAME", help="only those with this in their name; may be given again")
+    parser.add_argument("--cell", action="append", type=cell_choice, metavar="NAMES",
+                        help="only these cells of the scenario ways, such as bulk,python,100KB; may be given again")
     parser.add_argument("--tiny", action="store_true", help="small counts: only to see that everything runs")
     parser.add_argument("--folder", default=str(rig.ROOT / "build/bench-data"),
                         help="on the file system to measure; brokers keep their data in it")
     parser.add_argument("--out", help="the folder of results.json (default: build/bench/pages, or with --scenario build/bench)")
     parser.add_argument("--plots", action=argparse.BooleanOptionalAction, default=True, help="draw the plot of figures.md (default)")
     parser.add_argument("--list", action="store_true", help="show the scenarios")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.cell and not options.scenario:
+        options.scenario = ["ways"]
+    return options
 
 
 def check_complete(result):
@@ -130,7 +146,7 @@ def main():
     options = parse()
     if options.list:
         for name, scenario in NAMED.items():
-            print(f"{name:14} {scenario.__doc__.splitlines()[0]}")
+            print(f"{name:17} {scenario.__doc__.splitlines()[0]}")
         return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))  # by way of everything that cleans up
     out = Path(options.out or rig.ROOT / ("build/bench" if options.scenario else "build/bench/pages"))

@@ -1,34 +1,22 @@
 """BullMQ's server, which is one Redis, and its package from npm."""
-import json
-import shutil
 import socket
-import subprocess
 from pathlib import Path
 
-from . import programs
+from . import npm, programs
 from ._process import Peer, free_ports
 
-PACKAGES = ("bullmq@6", "ioredis", "pg")
+PACKAGES = ("bullmq", "ioredis", "pg")
 MODULES = programs.FOLDER / "bullmq"
 
 
 def why_missing(may_install: bool) -> str:
     """Empty if Redis and BullMQ are there, perhaps after an installation."""
-    if why := programs.why_missing("redis-server", may_install):
-        return why
-    if (MODULES / "node_modules/pg").is_dir():
-        return ""
-    command = ["npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", str(MODULES), *PACKAGES]
-    if not may_install or not shutil.which("npm"):
-        return f"BullMQ is not installed ({' '.join(command)})"
-    MODULES.mkdir(parents=True, exist_ok=True)
-    done = subprocess.run(command, capture_output=True, text=True, timeout=programs.INSTALL_SECONDS, check=False)
-    return "" if done.returncode == 0 else f"npm could not install BullMQ: {done.stderr.strip()[-500:]}"
+    return programs.why_missing("redis-server", may_install) or npm.why_missing(MODULES, PACKAGES, may_install)
 
 
 def versions() -> dict[str, str]:
-    package = json.loads((MODULES / "node_modules/bullmq/package.json").read_text())
-    return {"BullMQ": f"version {package['version']}, on Redis {programs.version(programs.path('redis-server'))}"}
+    redis = programs.version(programs.path("redis-server"))
+    return {"BullMQ": f"version {npm.version(MODULES, 'bullmq')}, on Redis {redis}"}
 
 
 class SingleRedis(Peer):

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Puts a peer that Debian 12 lacks into ~/.cache/kontiki/peers/bin. Needs no root, and changes nothing else.
 #   bench/peers/install.sh nats-server      from Debian 14's package
-#   bench/peers/install.sh valkey-server    from conda-forge, by micromamba
+#   bench/peers/install.sh valkey-server    from conda-forge, by micromamba; so are redis-server, postgres and temporal
 set -euo pipefail
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/kontiki/peers
 mkdir -p "$folder/bin"
@@ -30,14 +30,17 @@ install_nats() {
     install unpacked/usr/sbin/nats-server "$folder/bin"
 }
 
-install_valkey() {
-    command -v micromamba >/dev/null || fail "install micromamba, or put valkey-server on the PATH"
-    micromamba create -q -y -p "$folder/valkey" --override-channels -c conda-forge valkey-server
-    ln -sf ../valkey/bin/valkey-server "$folder/bin"
+install_from_conda() {
+    local program=$1 package=$2
+    command -v micromamba >/dev/null || fail "install micromamba, or put $program on the PATH"
+    micromamba create -q -y -p "$folder/$package" --override-channels -c conda-forge "$package"
+    ln -sf "../$package/bin/$program" "$folder/bin"
 }
 
 case ${1:-} in
     nats-server) install_nats ;;
-    valkey-server) install_valkey ;;
-    *) fail "say which program to install: nats-server or valkey-server" ;;
+    valkey-server | redis-server) install_from_conda "$1" "$1" ;;
+    postgres) install_from_conda postgres postgresql ;;
+    temporal) install_from_conda temporal temporalio-cli ;;
+    *) fail "say which program to install: nats-server, valkey-server, redis-server, postgres or temporal" ;;
 esac

@@ -1,4 +1,4 @@
-"""One PostgreSQL of Debian's with its defaults, which flush each commit."""
+"""One PostgreSQL with its defaults, which flush each commit."""
 import os
 import signal
 import subprocess
@@ -10,21 +10,24 @@ PROGRAMS = max(Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=None)
 
 
 class Postgres(Peer):
-    def __init__(self, folder: str | Path, *settings: str) -> None:
-        """Each setting is NAME=VALUE."""
+    def __init__(self, folder: str | Path, *settings: str, program: str = "") -> None:
+        """Each setting is NAME=VALUE. The default program is Debian's."""
         super().__init__(folder)
         self.flags = [f"--{one}" for one in settings]
+        self.program = Path(program).resolve() if program else PROGRAMS
 
     def start(self) -> None:
-        assert PROGRAMS, "PostgreSQL is not installed (./setup.sh bench)"
+        assert self.program, "PostgreSQL is not installed (./setup.sh bench)"
         port, = free_ports(1)
         self.servers = f"127.0.0.1:{port}"
-        self.probe = [str(PROGRAMS.with_name("pg_isready")), "-q", "-h", "127.0.0.1", "-p", str(port), "-U", "postgres"]
+        self.probe = [str(self.program.with_name("pg_isready")), "-q", "-h", "127.0.0.1", "-p", str(port),
+                      "-U", "postgres"]
         # It refuses to run as root.
         as_user = ["unshare", "--map-user=nobody"] if os.geteuid() == 0 else []
-        subprocess.run([*as_user, str(PROGRAMS.with_name("initdb")), "-U", "postgres", "--no-sync", "data"],
+        subprocess.run([*as_user, str(self.program.with_name("initdb")), "-U", "postgres", "--no-sync", "data"],
                        cwd=self.folder, capture_output=True, check=True)
-        self.run("postgres", [*as_user, PROGRAMS, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", *self.flags])
+        self.run("postgres", [*as_user, self.program, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "",
+                              *self.flags])
 
     def wait_ready(self) -> None:
         self.wait_until("PostgreSQL answers", lambda: subprocess.run(self.probe, check=False).returncode == 0)

@@ -9,8 +9,8 @@ from pathlib import Path
 FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kontiki" / "peers"
 INSTALL = Path(__file__).with_name("install.sh")
 INSTALL_SECONDS = 600
-# The first versions that flush in groups, and that have WAITAOF.
-VERSION_MIN = {"nats-server": (2, 15), "valkey-server": (7, 2)}
+# NATS 2.15 flushes in groups, Valkey 7.2 has WAITAOF, and conda-forge's Temporal calls itself 0.0.0.
+VERSION_MIN = {"nats-server": (2, 15), "valkey-server": (7, 2), "postgres": (18,), "temporal": (0,)}
 
 
 def version(program: str) -> str:
@@ -23,8 +23,8 @@ def version(program: str) -> str:
 
 
 def path(name: str) -> str:
-    """Empty if the program is missing or too old. The folders of PATH come before FOLDER."""
-    for folders in (os.environ["PATH"], str(FOLDER / "bin")):
+    """Empty if the program is missing or too old. What install.sh has installed comes before the PATH."""
+    for folders in (str(FOLDER / "bin"), os.environ["PATH"]):
         found = shutil.which(name, path=folders)
         if found and (name not in VERSION_MIN or tuple(map(int, version(found).split("."))) >= VERSION_MIN[name]):
             return found

@@ -1,6 +1,5 @@
 """What one server costs: its memory and CPU while idle, and the disk's bytes for each job."""
 import os
-import subprocess
 import tempfile
 import time
 from collections.abc import Callable
@@ -12,7 +11,7 @@ from typing import Any
 import machine
 from peers import bullmq, kafka
 from peers.contenders import KAFKA
-from rig import ROOT, kontiki
+from rig import compile_library, kontiki
 from scenarios import MIB, OURS, Line, Result, Side
 from scenarios.job_rates import FLUSHING, run_node
 from scenarios.share_groups import JavaClient, create_share_group
@@ -93,7 +92,7 @@ def kafka_loads(bench: Any, client: JavaClient, servers: str) -> dict[str, Work]
 def costs(bench: Any) -> Result:
     """An idle server's memory and CPU, and the disk's bytes for each job, beside Redis and Kafka."""
     result = Result(has_turns=True)
-    subprocess.run([str(ROOT / "tools/libraries.sh"), "compile"], check=True)
+    compile_library()
     with kontiki(1) as ours:
         ours.create_queue("jobs")
         disk = {OURS: written(bench, library_loads(bench, "kontiki", ours.brokers[0].http), ours.pids[0])}

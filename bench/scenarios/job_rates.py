@@ -21,16 +21,22 @@ TURN_SECONDS = 1.2
 WARMUP_SECONDS = 0.8  # Node compiles the workers' code meanwhile
 NODE_SECONDS_MAX = 300
 BACKLOG_SECONDS = 1.3  # the backlog lasts so many times as long as a turn, at the rate of the last turn
+BACKLOG_BYTES_MAX = 400_000_000
 
 TWO_CALLS, ONE_CALL, SQS = "take and accept", "next", "SQS"
 FLUSHING, DEFAULT = "BullMQ, flushing", "BullMQ, not flushing"
 KINDS = {TWO_CALLS: "two calls", ONE_CALL: "one call", SQS: "sqs", FLUSHING: "bullmq", DEFAULT: "bullmq"}
 
 
-def run_node(**options: Any) -> Run:
-    command = ["node", str(ROOT / "bench" / ("library_workers.js" if "store" in options else "job_workers.js")),
-               json.dumps({"size": JOB_BYTES, "modules": str(bullmq.MODULES), **options})]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=NODE_SECONDS_MAX,
+def node_command(script: str, **options: Any) -> list[str]:
+    """job_meter.js lists the options."""
+    return ["node", str(ROOT / "bench" / script),
+            json.dumps({"size": JOB_BYTES, "modules": str(bullmq.MODULES), "tree": str(ROOT), **options})]
+
+
+def run_node(script: str = "", seconds_max: float = NODE_SECONDS_MAX, **options: Any) -> Run:
+    command = node_command(script or ("library_workers.js" if "store" in options else "job_workers.js"), **options)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=seconds_max,
                           preexec_fn=die_with_parent, check=False)
     if done.returncode != 0:
         raise RuntimeError(f"the workers of {options['queue']} have failed: {done.stderr.strip()[-1000:]}")
@@ -56,6 +62,7 @@ class Workers:
         return {"server": self.server, "queue": self.queue, **self.more}
 
     def fill(self) -> None:
+        self.wanted = min(self.wanted, BACKLOG_BYTES_MAX // self.more.get("size", JOB_BYTES))
         if self.backlog < self.wanted:
             filling = "fill bullmq" if self.kind == "bullmq" else "fill"
             self.backlog += run_node(kind=filling, backlog=self.wanted - self.backlog, **self.place())["added"]
