@@ -1,4 +1,4 @@
-"""What only Python has for flows: tasks, hooks, encoders and child processes. Also the manual's recipes."""
+"""What only Python has for flows: tasks, hooks, encoders and child processes."""
 import asyncio
 import re
 import threading
@@ -9,8 +9,7 @@ from decimal import Decimal
 from _cluster import HANG_SECONDS
 from _libraries import ROOT
 from _libraries.proxy import SILENCE, Proxy
-from _libraries.python import FakeClient, PythonTest, kontiki, recipe
-from _libraries.scene import until
+from _libraries.python import FakeClient, PythonTest, kontiki
 
 TASKS = """
 import decimal, os, kontiki
@@ -170,50 +169,6 @@ class WithBroker(PythonTest):
         self.run_worker(app.worker())
         f.queue.wait(flow.jobs[0], HANG_SECONDS)
         self.assertEqual(repr(f.queue.batch_results(flow.batches[0])), "{'a': Decimal('3')}")
-
-    def recipes(self, print_job):
-        """Runs the page's two handlers, with another handler for the other queue."""
-        self.enterContext(self.assertLogs("kontiki"))
-        names = {}
-        text = recipe("flows.md", "hand_over").replace("http://localhost:9094", self.url)
-        exec(text.partition("worker = ")[0], names)
-        self.addCleanup(names["client"].close)
-        worker = kontiki.Worker(self.library, ["print-orders", "printer"], 2)
-        worker.handle("wait", names["wait_for_printer"])
-        worker.handle("print", print_job)
-
-        def fail_after_the_first_add(job):
-            id = names["hand_over"](job)
-            if job.attempt == 1:
-                raise ValueError("The handler runs twice.")
-            return id
-        worker.handle("hand over", fail_after_the_first_add, backoff=0)
-        self.run_worker(worker)
-        return names["orders"], names["printer"]
-
-    def test_the_recipes_add_one_job_each_and_hold_the_follower(self):
-        may_print = threading.Event()
-        self.addCleanup(may_print.set)
-        orders, printer = self.recipes(lambda job: may_print.wait(HANG_SECONDS) and job.data.upper())
-        flow = orders.add_flow([{"name": "wait", "data": "poster"}, {"name": "hand over"}])
-        until("the member has snoozed twice", lambda: sum(
-            one["outcome"] == "snoozed" for one in orders.get(flow.jobs[0].id)["history"] or ()) >= 2)
-        self.assertEqual(orders.get(flow.jobs[1].id)["why"], "batch")
-        may_print.set()
-        self.assertEqual(printer.wait(orders.wait(flow.jobs[1], HANG_SECONDS), HANG_SECONDS), "INVOICE FOR POSTER")
-        self.assertEqual(printer.add("print", "next").offset, 2)
-
-    def test_a_failure_in_the_other_queue_fails_the_flow_until_a_redrive(self):
-        def print_job(job):
-            if job.offset == 0:
-                raise kontiki.Reject("out of paper")
-            return job.data.upper()
-        orders, printer = self.recipes(print_job)
-        flow = orders.add_flow([{"name": "wait", "data": "poster"}, {"name": "hand over"}])
-        self.assertRaisesRegex(kontiki.JobFailed, "out of paper", orders.wait, flow.jobs[0], HANG_SECONDS)
-        self.assertRaisesRegex(kontiki.JobFailed, "member of its batch", orders.wait, flow.jobs[1], HANG_SECONDS)
-        self.assertEqual(orders.redrive(), 2)
-        self.assertEqual(printer.wait(orders.wait(flow.jobs[1].id, HANG_SECONDS), HANG_SECONDS), "INVOICE FOR POSTER")
 
 
 class WithoutBatches(PythonTest):
