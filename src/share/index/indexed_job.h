@@ -34,6 +34,8 @@ struct KeyQueue {
   // So many of its jobs stand before `parked_from`.
   std::int64_t in_turn = 0;
   std::int64_t locked = 0;
+  // This job has come back last from a back-off. It is null or in this queue.
+  JobNode* returned = nullptr;
   // The key gets its next token at this steady time. It is 0 unless the queue waits for one.
   std::int64_t opens_ms = 0;
   // The queue stands here among the turns, along which `turn` rises.
@@ -70,6 +72,10 @@ struct IndexedJob {
   // The job has waited on a page of ready jobs.
   bool has_waited = false;
   bool is_shortcut = false;
+  // It has waited for a retry or a snooze since it last stood in its key queue.
+  bool has_backed_off = false;
+  // Its rank may be that of a job which it lets pass. It stands behind that job, also when that one returns from a page.
+  bool has_stepped_back = false;
   // A job that is locked, expired or given up has none.
   std::optional<Wait> wait = {};
 

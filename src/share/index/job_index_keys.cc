@@ -2,6 +2,8 @@
 
 #include "share/index/job_index.h"
 
+#include <utility>
+
 namespace kontiki::share {
 
 KeyHash JobIndex::hash_of(std::optional<std::string_view> key) const {
@@ -26,11 +28,14 @@ void JobIndex::follow_state(const Window& window, Node& node, State state) {
   if (entry.key == 0) return;
   const bool was_locked = entry.is_locked;
   key_queues_.count_lock(entry, state == State::kAcquired);
+  entry.has_backed_off |= state == State::kBackingOff;
   const bool is_queued =
       state == State::kAvailable && !entry.has_expired && !entry.has_long_delay && entry.due_ms == 0;
   if (!keeps_order(entry.key) && is_queued && entry.chain == nullptr) {
-    // A job that is given back lets all others of its key pass.
-    if (was_locked && held_back_.run_of(node.first))
+    // A job that is given back without a wait lets all others of its key pass.
+    if (std::exchange(entry.has_backed_off, false))
+      key_queues_.take_turn(node, end_);
+    else if (was_locked && held_back_.run_of(node.first))
       entry.rank = {end_, 0};
     else if (was_locked)
       key_queues_.step_back(window, node, end_);

@@ -150,7 +150,8 @@ void JobIndex::unpark(const Window& window, const Row& row, const Page& page, st
           .priority = order_.obeyed(page.priority),
           .has_long_delay = has_long_delay,
           .is_unread = is_unread,
-          .has_waited = wait == Wait::kReady});
+          .has_waited = wait == Wait::kReady,
+          .has_backed_off = wait == Wait::kBackOff});
 }
 
 bool JobIndex::awaits_keys() const {

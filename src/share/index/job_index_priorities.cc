@@ -27,10 +27,15 @@ std::vector<Row> JobIndex::choose(const Window& window, Wait wait, std::size_t c
   // The priority with the most candidates gets the page. The key queues have only two pages beyond their shares.
   const std::size_t candidates = count * (wait == Wait::kKey ? 2 : kPriorities.size());
   std::array<std::vector<Row>, kPriorities.size()> of_priorities;
-  for (const Row& row : choose_of_any_priority(window, wait, candidates, now, soon_ms))
-    if (std::vector<Row>& own = of_priorities.at(priority_number(priority_at(row.offset)));
-        own.size() < count)
-      own.push_back(row);
+  // The last candidates of the key queues may be needed at once, so the first priority that has enough for a page wins.
+  std::vector<Row>* first_with_enough = nullptr;
+  for (const Row& row : choose_of_any_priority(window, wait, candidates, now, soon_ms)) {
+    std::vector<Row>& own = of_priorities.at(priority_number(priority_at(row.offset)));
+    if (own.size() < count) own.push_back(row);
+    if (first_with_enough == nullptr && own.size() > count / 4) first_with_enough = &own;
+  }
+  if (wait == Wait::kKey && order_.has_key_queues() && first_with_enough != nullptr)
+    return std::move(*first_with_enough);
   for (std::vector<Row>& own : of_priorities)
     if (own.size() >= rows.size()) rows.swap(own);
   return rows;

@@ -33,7 +33,8 @@ void KeyQueues::link(JobNode& node) {
   IndexedJob& entry = node.second;
   KeyQueue& key = queue_of(entry.key_queue());
   const auto is_before = [&](const JobNode* other) {
-    return other != nullptr && other->second.rank <= entry.rank;
+    return other != nullptr && std::tie(other->second.rank, other->second.has_stepped_back) <=
+                                   std::tie(entry.rank, entry.has_stepped_back);
   };
   entry.chain = &key;
   entry.before = is_before(key.last) ? key.last : is_before(key.newest) ? key.newest : nullptr;
@@ -62,6 +63,7 @@ void KeyQueues::unlink(JobNode& node) {
   IndexedJob& entry = node.second;
   KeyQueue& key = *std::exchange(entry.chain, nullptr);
   if (key.newest == &node) key.newest = entry.before;
+  if (key.returned == &node) key.returned = entry.before;
   if (std::exchange(entry.is_shortcut, false)) shortcuts_.erase({entry.key_queue(), node.first});
   (entry.before == nullptr ? key.first : entry.before->second.after) = entry.after;
   (entry.after == nullptr ? key.last : entry.after->second.before) = entry.before;
@@ -104,6 +106,7 @@ void KeyQueues::count_lock(IndexedJob& entry, bool is_locked) {
 
 void KeyQueues::step_back(const Window& window, JobNode& node, Offset end) {
   Rank& rank = node.second.rank;
+  node.second.has_stepped_back = true;
   const Rank last{end, 0};
   int passed = 0;
   for (const JobNode* other = queue_of(node.second.key_queue()).first;
@@ -112,6 +115,20 @@ void KeyQueues::step_back(const Window& window, JobNode& node, Offset end) {
     if (window.part_from(other->first).deliveries == 0) return;
     if (++passed == kOldJobsPassedMax) return void(rank = last);
   }
+}
+
+void KeyQueues::take_turn(JobNode& node, Offset end) {
+  KeyQueue& key = queue_of(node.second.key_queue());
+  JobNode* const next = key.returned != nullptr ? key.returned->second.after : key.first;
+  const bool passes_next = next != nullptr && is_in_turn(next->second, end);
+  Rank& rank = node.second.rank;
+  node.second.has_stepped_back = true;
+  if (JobNode* const passed = passes_next ? next : key.returned) {
+    rank = std::max(rank, passed->second.rank);
+    key.newest = passed;  // link() begins its walk there
+  }
+  if (!passes_next && key.parked_from) rank = std::max(rank, *key.parked_from);
+  key.returned = &node;
 }
 
 // ---- order -----------------------------------------------------------------------------------------------

@@ -65,6 +65,9 @@ class KeyQueues {
   void count_lock(IndexedJob& job, bool is_locked);
   // A job that has failed without a back-off lets the first fresh job of its key pass. The index ends at `end`.
   void step_back(const Window& window, JobNode& node, Offset end);
+  // Gives a job its rank at the end of a back-off. It lets those that have come back before pass, and one more job. So
+  // such jobs take turns with the fresh ones. link() must follow.
+  void take_turn(JobNode& node, Offset end);
   // Marks a queue as changed. The index then decides whether its first job is ready, and clears the mark with settle().
   void touch(KeyQueue& queue);
   const std::vector<KeyQueue*>& touched() const { return touched_; }

@@ -101,3 +101,17 @@ export async function schedulesAndBacklogsAreListed() {
         assert.equal((await billing.describe()).backlog, 3);
     }
 }
+
+export async function aSnoozingJobLetsTheFreshJobsOfItsKeyPass() {
+    const [client, ran] = [clients()[1], []];
+    await client.queue("q").ensure({ keyRate: "20/s" });
+    const names = [...Array(30).fill("parent"), ...Array(3).fill("child")];
+    await client.queue("q").addMany(names.map((job) => ({ name: job, key: "acme" })));
+    const children = () => ran.filter((job) => job === "child").length;
+    const worker = new kontiki.Worker(client, "q").handle("*", (job) => {
+        if (ran.push(job.name) > 200 || children() === 3) worker.stop();
+        if (job.name === "parent") throw new kontiki.Snooze(10);
+    });
+    await worker.run();
+    assert.equal(children(), 3);
+}

@@ -110,6 +110,25 @@ class Python(NodeTest):
                     orders.publish("placed", key="ada")
                 self.assertEqual(billing.describe()["backlog"], 3)
 
+    def test_a_snoozing_job_lets_the_fresh_jobs_of_its_key_pass(self):
+        self.serve()
+        client, ran = kontiki.Client([self.url]), []
+        queue = client.queue("q")
+        queue.ensure(key_rate="20/s")
+        queue.add_many([{"name": name, "key": "acme"} for name in ["parent"] * 30 + ["child"] * 3])
+
+        def handler(job):
+            ran.append(job.name)
+            if ran.count("child") == 3 or len(ran) > 200:
+                worker.stop()
+            if job.name == "parent":
+                raise kontiki.Snooze(0.01)
+
+        worker = kontiki.Worker(client, "q", signals=False)
+        worker.handle("*", handler)
+        worker.run()
+        self.assertEqual(ran.count("child"), 3)
+
 
 class TypeScript(NodeTest):
     def test_the_same(self):

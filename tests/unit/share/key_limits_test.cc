@@ -78,6 +78,24 @@ TEST(KeyLimits, AJobThatAlwaysFailsLetsTheOthersOfItsKeyPass) {
   EXPECT_EQ(world.window().finished_records(), 3);
 }
 
+TEST(KeyLimits, SnoozingJobsTakeTurnsWithTheFreshOnesOfTheirKey) {
+  LimitedWorld world({.key_rate = {1, 1'000}});
+  world.send(std::string(12, 'a'));
+  // The first six jobs snooze for ever. They would be due for each token.
+  std::string turns;
+  for (int take = 0; take < 24; ++take) {
+    world.settle_down();
+    const Offset job = world.take_jobs(1).at(0);
+    turns += job < Offset(6) ? 's' : 'f';
+    world.change({job < Offset(6) ? Part{job, job, State::kBackingOff, 0, Cause::kNone, 10}
+                                  : Part{job, job, State::kFinished}});
+    world.settle_down();
+    world.wait(1'001);
+  }
+  EXPECT_EQ(world.window().finished_records(), 6) << turns;
+  EXPECT_FALSE(turns.contains("fff")) << turns;
+}
+
 TEST(KeyLimits, ALateExtensionNeedsRoom) {
   LimitedWorld world({});
   world.send("a");
