@@ -40,6 +40,11 @@ Part waiting_for(Offset offset, std::int16_t deliveries, std::int64_t wait_ms, s
           .reason = short_text(reason, kReasonBytesMax)};
 }
 
+// A queue with one try promises that no job runs twice, so no handler raises that limit.
+bool has_handlers_try(const Verdicts::Record& record, const Settings& settings) {
+  return record.deliveries < record.tries && settings.delivery_count_limit > 1;
+}
+
 // A try whose lock has ended was judged then, and was not the last one.
 Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const Settings& settings,
                 bool is_late) {
@@ -56,7 +61,7 @@ Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const 
       return archived(offset, offset, record.deliveries, Cause::kRejected, settings, record.reason);
     case VerdictKind::kRelease:
       if (!is_late && is_last_try(record.deliveries, settings) &&
-          record.deliveries >= tries_of(offset, settings))
+          record.deliveries >= tries_of(offset, settings) && !has_handlers_try(record, settings))
         return archived(offset, offset, record.deliveries, Cause::kDeliveryLimit, settings, record.reason);
       if (verdicts.ms) return waiting_for(offset, record.deliveries, *verdicts.ms);
       return awaiting_retry(offset, offset, record.deliveries, settings);

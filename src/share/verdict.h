@@ -30,6 +30,7 @@ struct Verdicts {
     std::optional<std::string> progress = {};  // of an extension
     // A dead letter names this step as failed.
     std::optional<StepKey> failed_step = {};
+    std::int16_t tries = 0;  // of a release: its handler allows the job so many
   };
   std::string member = {};  // each take has its own
   VerdictKind kind = VerdictKind::kAccept;

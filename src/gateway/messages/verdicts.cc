@@ -6,6 +6,7 @@
 #include "kafka_client/jobs/traces.h"
 #include "kafka_client/steps/delivery.h"
 #include "kafka_client/steps/step_json.h"
+#include "model/job_option_headers.h"
 
 #include <fmt/format.h>
 
@@ -61,6 +62,7 @@ bool has_entry_field(const VerdictName& named, std::string_view name) {
   if (name == "progress") return named.kind == Verdict::Kind::kExtend;
   if (name == "failed_step")
     return named.kind == Verdict::Kind::kReject || named.kind == Verdict::Kind::kRelease;
+  if (name == "tries") return named.kind == Verdict::Kind::kRelease;
   if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   return name == "receipt" || (!name.empty() && name == named.time);
 }
@@ -125,6 +127,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   if (Outcome<> read = read_report(fields, like); !read) return read;
   like.keeps_place = fields.flag("keep_place");
   if (fields.has("failed_step")) read_failed_step(fields, like, error);
+  if (fields.has("tries")) like.tries = static_cast<std::int16_t>(fields.number("tries", 1, kOwnTriesMax));
   const bool has_time = fields.has(named.time);
   const std::string_view time = has_time ? fields.text(named.time) : "";
   if (!error.empty()) return check_body(error);
@@ -168,7 +171,7 @@ Outcome<> drop_repeats(std::vector<Verdict>& verdicts) {
            (one.kind != next.kind || one.ms != next.ms || one.reason != next.reason ||
             one.result != next.result || one.result_error != next.result_error ||
             one.progress != next.progress || one.keeps_place != next.keeps_place ||
-            one.failed_step != next.failed_step);
+            one.failed_step != next.failed_step || one.tries != next.tries);
   });
   if (conflict != verdicts.end())
     return refuse(Code::kBadRequest,

@@ -68,6 +68,7 @@ struct SettleJobsRequest {
     // dead letter, its redrive repeats that step.
     std::string failed_step = {};
     std::int8_t failed_step_kind = 0;
+    std::int16_t tries = 0;  // kind 2: the job's handler allows so many tries, if the queue has fewer
 
     std::int64_t time_ms() const { return long_ms > 0 ? long_ms : ms; }
     friend bool operator==(const Verdict&, const Verdict&) = default;
@@ -90,6 +91,7 @@ struct SettleJobsRequest {
       v.tagged("long_ms", long_ms, 7, since(0));
       v.tagged("failed_step", failed_step, 10, since(0));
       v.tagged("failed_step_kind", failed_step_kind, 11, since(0));
+      v.tagged("tries", tries, 10, since(0));
     }
   };
 

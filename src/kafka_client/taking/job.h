@@ -49,6 +49,7 @@ struct Verdict {
   // If the job becomes a dead letter, its redrive repeats this wait or call.
   std::string failed_step = {};
   StepKind failed_step_kind = StepKind::kValue;
+  std::int16_t tries = 0;  // kRelease: the job's handler allows so many tries, if the queue has fewer
 };
 
 // What the leader made of a verdict.

@@ -74,7 +74,8 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
           one.receipt.sent_taker(),
           is_long ? ms : 0,
           one.failed_step,
-          static_cast<std::int8_t>(one.failed_step_kind)};
+          static_cast<std::int8_t>(one.failed_step_kind),
+          one.tries};
 }
 
 JobProtocol& own_requests() {

@@ -198,6 +198,7 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
     if (!one.long_output.empty()) one.output = std::move(one.long_output);
     command.verdicts.records.push_back(
         {Offset(one.offset), one.delivery_count, std::move(one.reason), std::move(one.output)});
+    command.verdicts.records.back().tries = one.tries;
     copy_texts(one, command.verdicts.records.back());
     command.result_bytes += command.verdicts.records.back().result.size();
     last = &one;
