@@ -1,6 +1,7 @@
 // Cluster: the commands that change which topics share groups read, the making of queues, and the deletion of topics.
 #include "base/limits.h"
 #include "metadata/cluster.h"
+#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/replay_levels.h"
 #include "metadata/subscriptions.h"
@@ -11,9 +12,6 @@
 
 namespace kontiki::metadata {
 namespace {
-
-// From this level on, a subscription is deleted with its topic.
-constexpr std::uint32_t kLevelOfEndingSubscriptions = 13;
 
 bool is_name_of_a_group(std::string_view group) {
   return !group.empty() && group.size() <= limits::kMetadataTextBytesMax;

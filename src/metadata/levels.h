@@ -37,6 +37,10 @@ inline constexpr std::uint32_t kLevelOfOwnTries = 13;
 inline constexpr std::uint32_t kLevelOfScheduleDetails = 13;
 // A redriven job takes its unique id again.
 inline constexpr std::uint32_t kLevelOfRedrivenIds = 13;
+// A redrive adds the on_failure job of a flow again.
+inline constexpr std::uint32_t kLevelOfRepeatedOnFailure = 13;
+// A subscription is deleted with its topic.
+inline constexpr std::uint32_t kLevelOfEndingSubscriptions = 13;
 // A verdict's wait may be longer than 24 days.
 inline constexpr std::uint32_t kLevelOfLongWaits = 13;
 // The topic of an ordered subscription learns the partitioner of its producers.

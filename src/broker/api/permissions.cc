@@ -5,7 +5,6 @@
 #include "broker/shard/shard_context.h"
 #include "metadata/result_topics.h"
 #include "metadata/security/acl_advice.h"
-#include "metadata/security/acl_denials.h"
 #include "metadata/security/acl_words.h"
 
 #include <algorithm>
@@ -33,7 +32,7 @@ bool Caller::is_allowed(AclOperation operation, AclResource resource, std::strin
 }
 
 // Nobody has asked for the topic of automatic results, so it needs no ACL of its own. One that denies still wins.
-// The deletion of a queue removes it last.
+// Deleting a queue removes its topic of results last.
 bool Caller::is_allowed_by_queue(AclOperation operation, std::string_view topic) const {
   const std::string_view queue = metadata::queue_of_results(topic);
   if (queue.empty() || (operation != AclOperation::kDescribe && operation != AclOperation::kDelete))

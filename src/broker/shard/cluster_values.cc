@@ -36,7 +36,7 @@ std::int64_t gentler_policy(std::int64_t a, std::int64_t b) {
   return a == both ? b : static_cast<std::int64_t>(CleanupPolicy::kNone);
 }
 
-// The longest time for which an unused offset stays.
+// Returns the longest time for which an unused offset stays.
 std::int64_t life_of_offsets(const BrokerOptions& options) {
   return std::max(options.groups.offsets_retention_ms, options.groups.lingering_ms);
 }
@@ -83,7 +83,7 @@ std::optional<std::int64_t> given_value(const BrokerOptions& process, const Dele
 }
 
 // `own` takes the place of the note of the broker `self`. The value that holds so far yields only to a majority.
-// So brokers that join without a flag change nothing.
+// A broker that joins without a flag therefore changes nothing.
 std::optional<std::int64_t> common_value(const metadata::Cluster& cluster, const DeletingSetting& setting,
                                          NodeId self, std::optional<std::int64_t> own) {
   std::optional<std::int64_t> gentlest;
@@ -99,7 +99,7 @@ std::optional<std::int64_t> common_value(const metadata::Cluster& cluster, const
     gentlest = setting.gentler(gentlest.value_or(*value), *value);
   }
   const std::optional<std::int64_t> remembered = noted_value(cluster, metadata::kAllBrokers, setting);
-  // Whoever takes a strict limit from all brokers wants to keep more.
+  // An operator who removes a strict limit from all brokers wants to keep more data.
   if (!gentlest)
     return remembered && setting.keeps_more_than_built_in(*remembered) ? remembered : std::nullopt;
   if (2 * with_value > brokers) return gentlest;

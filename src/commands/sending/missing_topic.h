@@ -1,4 +1,4 @@
-// What both senders do about a topic that their first request will create.
+// Both senders use these checks for a topic that their first request will create.
 #pragma once
 
 #include "commands/terminal/shared.h"

@@ -91,7 +91,7 @@ struct SettleJobsRequest {
       v.tagged("long_ms", long_ms, 7, since(0));
       v.tagged("failed_step", failed_step, 10, since(0));
       v.tagged("failed_step_kind", failed_step_kind, 11, since(0));
-      v.tagged("tries", tries, 10, since(0));
+      v.tagged("tries", tries, 12, since(0));
     }
   };
 

@@ -191,7 +191,7 @@ Task<> Letters::continue_flows(const LetterMove& how) {
     if (plan.on_failure.empty() || how.is_dry_run) continue;
     // A leader of the release before would take a second copy while the first still waits.
     const std::uint32_t level = co_await client_.feature_level();
-    if (level < metadata::kLevelOfRedrivenIds) continue;
+    if (level < metadata::kLevelOfRepeatedOnFailure) continue;
     for (OnFailureJobs left(plan.on_failure); !left.empty();) {
       const OnFailureJobs some = left.first(std::min(left.size(), kOnFailureJobsAtOnce));
       co_await add_on_failure_again(client_, queue, some);

@@ -1,6 +1,5 @@
 #include "metadata/security/acls.h"
 
-#include "metadata/security/acl_denials.h"
 #include "metadata/security/address_range.h"
 
 #include <algorithm>

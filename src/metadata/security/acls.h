@@ -84,4 +84,8 @@ class Acls {
   std::map<std::pair<AclResource, bool>, std::map<std::string, std::size_t, std::less<>>> names_;
 };
 
+// Returns true if a rule denies the operation. The mere lack of a rule that allows it gives false.
+bool is_denied(const Acls& acls, const AclClient& client, AclOperation operation, AclResource resource,
+               std::string_view name);
+
 }  // namespace kontiki::metadata

@@ -202,7 +202,7 @@ AdminResult<void> check_copy_of_schedule(const metadata::Cluster& cluster,
   return {};
 }
 
-// The change by which the queue gets priorities at their first use. None if the schedule needs none. A restore or a mirror
+// Returns the change that turns the queue's priorities on, if the schedule needs that. A restore or a mirror
 // brings the queue's settings by itself.
 AdminResult<std::optional<metadata::SetTopicConfigs>> priorities_for(const metadata::Cluster& cluster,
                                                                      const kafka::Schedule& wanted) {

@@ -203,7 +203,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
                                          metadata::kTakesDeadLetters)));
   }
 
-  // The header then was no promise.
+  // A topic that is no queue does not obey the header of a ttl.
   bool origin_ignores_ttl(const kafka::DeadLetter& letter) const {
     const metadata::Topic* origin = shard_.cluster().topic(letter.topic);
     return origin != nullptr && !topic_settings(origin->configs, shard_.options()).queue.obeys_ttl();

@@ -1,4 +1,4 @@
-// Who may change a schedule: its creator, and a user who may delete its queue. Used on the caller's shard.
+// A schedule may be changed by its creator, and by a user who may delete its queue. These checks run on the caller's shard.
 #pragma once
 
 #include "broker/api/request.h"
@@ -8,10 +8,10 @@
 
 namespace kontiki::broker {
 
-// The creator of the schedules that this client creates.
+// Returns the name that this client's schedules store as their creator.
 std::string user_of_schedules(const RequestContext& context);
 
-// These two note no missing right. `known` is null for a new schedule.
+// These two functions write nothing to the audit log. `known` is null for a new schedule.
 bool may_change_all_schedules(const RequestContext& context, const std::string& queue);
 bool may_change_schedule(const RequestContext& context, const std::string& queue,
                          const metadata::Schedule* known, bool is_deletion);
