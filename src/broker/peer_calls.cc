@@ -26,6 +26,7 @@
 #include "broker/cluster/quorum_call.h"
 #include "broker/cluster/refused_topics.h"
 #include "broker/cluster/report_call.h"
+#include "broker/queue/children/child_calls.h"
 #include "broker/queue/known_tokens.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/queue/moves/moved_batches.h"
@@ -80,6 +81,9 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<ReadRecordsCall>,
       &answer_if_it_is<FollowedJobBatchesCall>,
       &answer_if_it_is<TakenIdsCall>,
+      &answer_if_it_is<ReportChildrenCall>,
+      &answer_if_it_is<CheckChildrenCall>,
+      &answer_if_it_is<ResumeChildrenCall>,
       &answer_if_it_is<HasBegunCall>,
       &answer_if_it_is<UnknownProducersCall>,
       &answer_if_it_is<AppliedCall>,

@@ -56,6 +56,7 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"unfinished_restore", Severity::kDegraded},
     {"split_keys", Severity::kWarning},
     {"few_replicas", Severity::kDegraded},
+    {"children_held_up", Severity::kDegraded},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

@@ -61,8 +61,9 @@ enum class FindingKind : std::uint8_t {
   kUnfinishedRestore = 37,
   kSplitKeys = 38,
   kFewReplicas = 39,
+  kChildrenHeldUp = 40,
 };
-inline constexpr std::size_t kFindingKinds = 40;
+inline constexpr std::size_t kFindingKinds = 41;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };

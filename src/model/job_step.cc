@@ -18,7 +18,7 @@ struct JobStepFields {
 
   static void fields(auto& io, Is<JobStep> auto& self) {
     io(self.kind, self.state, self.has_failed, self.at_ms, self.ends_ms, self.name, self.value);
-    io.require(self.kind <= StepKind::kCall && self.state <= StepState::kTimedOut);
+    io.require(self.kind <= StepKind::kLost && self.state <= StepState::kTimedOut);
     io.require(is_wait(self.kind) || self.state == StepState::kDone);
     io.require(is_time(self.at_ms) && is_time(self.ends_ms));
   }

@@ -27,8 +27,8 @@ inline constexpr std::string_view kLetterStepsHeader = "__dlq.errors.steps";
 // A redrive sends them back in this one. It counts only in a moved batch, and the stored job does not have it.
 inline constexpr std::string_view kRedriveStepsHeader = "__dlq.redrive.steps";
 
-// Never renumber these two.
-enum class StepKind : std::uint8_t { kValue = 0, kCursor = 1, kSleep = 2, kSignal = 3, kCall = 4 };
+// Never renumber these two. A step of the kind kLost stands for one that no broker has any more.
+enum class StepKind : std::uint8_t { kValue = 0, kCursor = 1, kSleep = 2, kSignal = 3, kCall = 4, kLost = 5 };
 enum class StepState : std::uint8_t { kDone = 0, kOpen = 1, kTimedOut = 2 };
 
 // A job can wait for a step of these kinds. Only they can be open or timed out.

@@ -29,6 +29,7 @@ class Groups {
   // How much of limits::kShareRangesMax is taken. A group counts as well, and long names and reasons as several.
   std::size_t ranges() const { return ranges_; }
   std::int64_t archiving_records() const { return archiving_; }
+  std::int64_t result_records() const { return results_; }
   bool has_results() const { return results_ > 0; }  // that are not planned yet
   bool has_reasons() const;                          // of workers
   // How many more ranges the group may make by acquiring records; 0 or less: none. A group may have as many

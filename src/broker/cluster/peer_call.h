@@ -61,6 +61,9 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kFollowedBatches = 86,
   kTakenIds = 88,
   kLogStart = 90,
+  kReportChildren = 91,
+  kCheckChildren = 92,
+  kResumeChildren = 93,
 };
 
 enum class CallStatus : std::uint8_t {

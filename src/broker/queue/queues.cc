@@ -127,13 +127,15 @@ void Queues::changed(PartitionHost& host) {
   const partition::Partition& state = host.partition();
   memory_.count(host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
-  if (ShareHost* sharing = state.batches().due().empty() ? share_if_any(host) : share(host))
-    sharing->changed();
+  const bool needs_leader = !state.batches().due().empty() || !state.children().is_empty();
+  if (ShareHost* sharing = needs_leader ? share(host) : share_if_any(host)) sharing->changed();
   waits_->changed(host.id());
   const bool is_new_queue = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place();
+  // The ends of open children do not move yet.
+  const std::int64_t unmoved = state.share_groups().archiving_records() +
+                               state.share_groups().result_records() - state.children().archiving();
   const bool has_work = is_new_queue || !host.queue_settings().delivery_topic.empty() ||
-                        !state.moves().plans().empty() || !state.moves().waiting().empty() ||
-                        state.share_groups().archiving_records() > 0 || state.share_groups().has_results();
+                        !state.moves().plans().empty() || !state.moves().waiting().empty() || unmoved > 0;
   if (has_work && host.serves()) mover(host);
   const Led* led = find(host);
   if (led != nullptr && led->mover != nullptr && (has_work || led->mover->has_moves())) led->mover->wake();
@@ -144,6 +146,7 @@ void Queues::upkeep(PartitionHost& host) {
   memory_.upkeep(host);
   split_keys_.upkeep(host);
   scheduler_->upkeep(host);
+  if (ShareHost* sharing = host.serves() ? share_if_any(host) : nullptr) sharing->upkeep();
   forget_errors_of_deleted_jobs(shard_, host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
   if (const auto at = ids_.find(host.id()); at != ids_.end()) at->second->upkeep();

@@ -106,6 +106,15 @@ void ShareHost::changed() {
   index_upkeep_.changed();
   followers_.changed();
   step_waker_.changed();
+  calls_.changed();
+  call_checks_.changed();
+  child_reports_.changed();
+}
+
+void ShareHost::upkeep() {
+  calls_.changed();
+  call_checks_.upkeep();
+  child_reports_.upkeep();
 }
 
 void ShareHost::note_deleted() {
@@ -234,7 +243,7 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
           answer.suspects = share::suspects_among(
               answer.acquired, share::lost_by_notes(noted->partition().job_notes()), answer.tries);
         if (error == ErrorCode::kNone && noted != nullptr)
-          answer.with_steps = jobs_with_steps(noted->partition().steps(), answer.acquired);
+          answer.with_steps = jobs_with_steps(noted->partition(), answer.acquired);
         done(error, std::move(answer));
       });
 }

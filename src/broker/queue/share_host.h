@@ -5,6 +5,10 @@
 // Owned by Queues, for as long as this broker leads and somebody shares the partition. Used only on the partition's shard.
 #pragma once
 
+#include "broker/queue/children/call_checks.h"
+#include "broker/queue/children/call_keeper.h"
+#include "broker/queue/children/call_requests.h"
+#include "broker/queue/children/child_reports.h"
 #include "broker/queue/sharing/deleted_jobs.h"
 #include "broker/queue/sharing/followers.h"
 #include "broker/queue/sharing/job_admin.h"
@@ -58,11 +62,15 @@ class ShareHost {
   JobAdmin& job_admin() { return job_admin_; }
   StepKeeper& steps() { return steps_; }
   StepRequests& step_requests() { return step_requests_; }
+  CallRequests& call_requests() { return call_requests_; }
+  CallKeeper& calls() { return calls_; }
+  ChildReports& child_reports() { return child_reports_; }
 
   // See QueueEvents.
   void appended(const Slice& batch);
   bool applied(const EntryHeader& header);
   void changed();
+  void upkeep();
   void note_deleted();
 
  private:
@@ -89,6 +97,10 @@ class ShareHost {
   Followers followers_{base_, journal_, locks_, starts_, index_upkeep_, job_admin_};
   StepWaker step_waker_{base_, locks_, index_upkeep_.parking()};
   StepRequests step_requests_{base_, revocations_, steps_, rulings_, step_waker_};
+  CallRequests call_requests_{base_, steps_, step_requests_};
+  CallKeeper calls_{base_, steps_, step_waker_};
+  CallChecks call_checks_{base_, steps_};
+  ChildReports child_reports_{base_, steps_, job_admin_};
 };
 
 }  // namespace kontiki::broker

@@ -75,7 +75,7 @@ std::optional<Children::Child> Children::child_at(Offset job) const {
 }
 
 bool Children::awaits_steps(Offset job) const {
-  const auto child = due_.empty() ? std::nullopt : child_at(job);
+  const auto child = has_awaited_steps() ? child_at(job) : std::nullopt;
   return child && child->row.awaits_steps;
 }
 
@@ -118,6 +118,7 @@ std::size_t Children::saved_bytes() const {
 void Children::note_state(const Family& family, const Row& row, std::int64_t sign) {
   ++changes_;
   if (is_archiving(row.end)) archiving_ += sign;
+  if (row.awaits_steps) awaiting_steps_ += sign;
   if (row.end == ChildEnd::kUnfinished && !row.awaits_steps) return;
   if (sign > 0) return void(due_[family.origin.parent_place].insert(row.job));
   const auto jobs = due_.find(family.origin.parent_place);
@@ -309,7 +310,7 @@ bool Children::read(ByteReader& in) {
 bool operator==(const Children& a, const Children& b) {
   const auto members = [](const Children& of) {
     return std::tie(of.group_, of.families_, of.announced_, of.open_, of.open_offsets_, of.due_, of.settled_,
-                    of.archiving_, of.rows_, of.name_bytes_);
+                    of.archiving_, of.awaiting_steps_, of.rows_, of.name_bytes_);
   };
   return members(a) == members(b);
 }

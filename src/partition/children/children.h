@@ -73,6 +73,7 @@ class Children {
   const std::map<QueuePlace, std::set<Offset>>& due() const { return due_; }
   // So many open children wait in the window with a result or an error.
   std::int64_t archiving() const { return archiving_; }
+  bool has_awaited_steps() const { return awaiting_steps_ > 0; }
   bool awaits_steps(Offset job) const;
   // The next records have these children.
   std::span<const ChildRows> announced() const {
@@ -137,6 +138,7 @@ class Children {
   // These calls have no open row. They stand by Family::settled_ms.
   std::set<std::pair<std::int64_t, CallId>> settled_;
   std::int64_t archiving_ = 0;
+  std::int64_t awaiting_steps_ = 0;
   std::size_t rows_ = 0;
   std::size_t name_bytes_ = 0;
   std::uint64_t changes_ = 0;

@@ -53,7 +53,7 @@ struct StepPlaceFields {
       self.is_awaited = (flags & kIsAwaited) != 0;
       self.has_failed = (flags & kHasFailed) != 0;
     }
-    io.require(flags < 2 * kHasFailed && self.kind <= StepKind::kCall && self.state <= StepState::kTimedOut);
+    io.require(flags < 2 * kHasFailed && self.kind <= StepKind::kLost && self.state <= StepState::kTimedOut);
     io.require(share::is_stored_offset(as_bit(self.entry)));
   }
 };

@@ -4,13 +4,11 @@
 #include "kafka/messages/job_steps.h"
 
 #include "base/printable.h"
-#include "broker/api/queues/job_request.h"
-#include "broker/api/queues/queue_request.h"
+#include "broker/api/queues/step_request.h"
 #include "broker/queue/job_search.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -26,26 +24,6 @@ using kafka::ErrorCode;
 using StepsListed = std::move_only_function<void(kafka::ListStepsResponse)>;
 
 constexpr std::size_t kSignalledIdsAtOnce = 16;
-
-StepRefusal invalid_step(std::string message) {
-  return {ErrorCode::kInvalidRequest, std::move(message)};
-}
-
-std::optional<StepRefusal> refusal_of_queue(const metadata::Cluster& cluster, const std::string& name,
-                                            bool changes) {
-  if (cluster.level() < metadata::kLevelOfSteps)
-    return StepRefusal{
-        ErrorCode::kUnsupportedVersion,
-        fmt::format("steps need feature level {}: upgrade all brokers", metadata::kLevelOfSteps)};
-  const metadata::Topic* topic = cluster.topic(name);
-  if (topic == nullptr) return StepRefusal{ErrorCode::kUnknownTopicOrPartition};
-  if (!metadata::is_queue(topic->configs))
-    return StepRefusal{ErrorCode::kInvalidTopicException,
-                       fmt::format("'{}' is no queue, and only the jobs of a queue have steps", name)};
-  if (changes && topic->is_copy())
-    return StepRefusal{ErrorCode::kPolicyViolation, metadata::copy_refusal(name)};
-  return std::nullopt;
-}
 
 std::optional<StepRefusal> mistake_in_step(StepKind kind, std::string_view name, const Slice& value) {
   if (kind == StepKind::kCursor && !name.empty()) return invalid_step("the cursor has no name");
@@ -172,21 +150,6 @@ void answer_signal_job(ShardContext& at, LogId partition, kafka::SignalJobReques
   const bool is_known = !request.id && !at.host(partition)->partition().steps().places_of(job).empty();
   SignalUnderWay signal{std::move(request), deadline_us, std::move(done)};
   is_known ? signal.send(*sharing, job) : find_signalled_job(at, partition, std::move(signal), std::nullopt);
-}
-
-bool is_job_offset(std::int64_t offset) {
-  return offset >= 0 && offset <= share::kOffsetMax.value;
-}
-
-template <class Request, class Response, class Serve>
-void serve_steps(const RequestContext& context, std::optional<StepRefusal> refusal, Request request,
-                 Respond<Response> respond, Serve serve) {
-  if (refusal) {
-    context.shard.count_error(refusal->error);
-    return respond({refusal->error, std::move(refusal->message)});
-  }
-  note_work_shard(context, *context.shard.cluster().topic(request.topic), {request.partition});
-  serve_at_partition(context.shard, std::move(request), std::move(respond), serve);
 }
 
 }  // namespace

@@ -4,13 +4,17 @@
 
 namespace kontiki::broker {
 
-std::vector<std::int64_t> jobs_with_steps(const partition::StepTable& table,
+std::vector<std::int64_t> jobs_with_steps(const partition::Partition& state,
                                           std::span<const share::Part> jobs) {
+  const partition::StepTable& table = state.steps();
   std::vector<std::int64_t> found;
-  if (table.is_empty()) return found;
-  for (const share::Part& part : jobs)
+  for (const share::Part& part : jobs) {
     for (auto job = table.next_job(part.first); job && *job <= part.last; job = table.next_job(*job + 1))
       found.push_back(job->value);
+    // A resumed child gets its steps a moment after its add.
+    for (Offset job = part.first; state.children().has_awaited_steps() && job <= part.last; ++job)
+      if (state.children().awaits_steps(job) && table.places_of(job).empty()) found.push_back(job.value);
+  }
   std::ranges::sort(found);
   return found;
 }

@@ -1,7 +1,7 @@
 // What takes and listings tell of the steps of jobs. Pure.
 #pragma once
 
-#include "partition/steps/step_table.h"
+#include "partition/partition.h"
 #include "share/standing.h"
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 namespace kontiki::broker {
 
 // The offsets rise.
-std::vector<std::int64_t> jobs_with_steps(const partition::StepTable& table,
+std::vector<std::int64_t> jobs_with_steps(const partition::Partition& state,
                                           std::span<const share::Part> jobs);
 
 // A wait without an end has a back-off of decades.

@@ -108,9 +108,8 @@ StepKeeper::Growth StepKeeper::growth_by(Offset job, const JobSteps& steps) cons
   return growth;
 }
 
-std::optional<StepRefusal> StepKeeper::refusal_of(Offset job, const JobSteps& steps) const {
-  const Growth growth = growth_by(job, steps);
-  Growth all = growth;
+StepKeeper::Growth StepKeeper::size_of(Offset job) const {
+  Growth all;
   for (const partition::StepPlace& place : host_.partition().steps().places_of(job)) {
     ++all.steps;
     all.bytes += place.value_bytes;
@@ -120,6 +119,18 @@ std::optional<StepRefusal> StepKeeper::refusal_of(Offset job, const JobSteps& st
       all.steps += command.growth.steps;
       all.bytes += command.growth.bytes;
     }
+  return all;
+}
+
+std::size_t StepKeeper::bytes_beside(Offset job, StepKey key) const {
+  const partition::StepPlace* own = host_.partition().steps().find(job, key);
+  return static_cast<std::size_t>(
+      std::max<std::int64_t>(size_of(job).bytes - (own == nullptr ? 0 : std::int64_t{own->value_bytes}), 0));
+}
+
+std::optional<StepRefusal> StepKeeper::refusal_of(Offset job, const JobSteps& steps) const {
+  const Growth growth = growth_by(job, steps), before = size_of(job);
+  const Growth all{before.steps + growth.steps, before.bytes + growth.bytes};
   if (growth.steps > 0 && std::cmp_greater(all.steps, kJobStepsMax))
     return StepRefusal{
         ErrorCode::kMessageTooLarge,

@@ -9,6 +9,7 @@
 #include "broker/queue/steps/steps_reader.h"
 #include "partition/steps/step_commands.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <list>
@@ -51,6 +52,8 @@ class StepKeeper : SharePart {
   bool has_uncommitted(Offset job) const { return uncommitted_.contains(job); }
   // A wait lowers the count of deliveries, so that count no longer tells which delivery a late verdict names.
   bool may_have_waited(Offset job) const;
+  // So many bytes of the job's other steps count against its limit, with the uncommitted ones.
+  std::size_t bytes_beside(Offset job, StepKey key) const;
   // Tells why the job cannot get these steps: it would pass its limits, or the brokers have no room for now.
   std::optional<StepRefusal> refusal_of(Offset job, const JobSteps& steps) const;
 
@@ -77,6 +80,7 @@ class StepKeeper : SharePart {
   void run(Decision decision);
   env::Task resuming(Decision decision);
   Growth growth_by(Offset job, const JobSteps& steps) const;
+  Growth size_of(Offset job) const;
   std::optional<StepRefusal> lack_of_room(Offset job, const JobSteps& steps, Growth growth) const;
 
   const Revocations& revocations_;

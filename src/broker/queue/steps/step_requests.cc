@@ -54,6 +54,8 @@ void StepRequests::save(kafka::SaveStepsRequest request, std::int64_t deadline_u
 void StepRequests::save_now(const kafka::SaveStepsRequest& request, ReadSteps read, Saved done) {
   const JobDelivery delivery = delivery_of(request);
   if (!keeper_.holds(delivery)) return refuse_without_lock(delivery, request.waits, std::move(done));
+  if (host_.partition().children().awaits_steps(delivery.job))
+    return done({ErrorCode::kRequestTimedOut, "the job's earlier steps have yet to come from its parent"});
   if (read.lost > 0) return reject_as_lost(delivery, read.lost, std::move(done));
   auto saving = plan_saving(request, std::move(read.steps));
   if (!saving) return done({saving.error().error, std::move(saving.error().message)});

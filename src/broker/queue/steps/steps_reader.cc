@@ -50,7 +50,7 @@ ReadSteps StepsReader::read(const PartitionHost& host, Offset job, std::span<con
     const JobSteps& saved = entries_.at(place.entry);
     if (next >= saved.size() || saved[next].key() != place.key)
       next = static_cast<std::size_t>(std::ranges::find(saved, place.key, &JobStep::key) - saved.begin());
-    if (next == saved.size()) {
+    if (next == saved.size() || place.kind == StepKind::kLost) {
       ++read.lost;
       continue;
     }
