@@ -238,7 +238,7 @@ class RandomLevels {
 };
 
 TEST(Priorities, RandomRunsKeepLevelsAndLimitsAndFinishEveryJob) {
-  for (std::uint64_t seed = 1; seed <= 60 && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 90 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RandomLevels run(seed);
     for (int step = 0; step < 500 && !HasFailure(); ++step) run.step();
