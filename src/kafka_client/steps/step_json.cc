@@ -18,7 +18,7 @@ records::json::object plain_step_json(const JobStep& step, const std::optional<C
   shown["state"] = state_of_step(step, outcome);
   shown["at_ms"] = step.at_ms;
   if (step.ends_ms > 0) shown["until_ms"] = step.ends_ms;
-  if (step.state == StepState::kDone && step.kind != StepKind::kSleep && step.kind != StepKind::kCall)
+  if (step.state == StepState::kDone && (step.kind <= StepKind::kCursor || step.kind == StepKind::kSignal))
     set_bytes_field(shown, "value", step.value.text());
   if (step.has_failed) shown["is_failed"] = true;
   if (outcome) shown["count"] = outcome->children.size();
@@ -54,6 +54,7 @@ std::optional<CallOutcome> outcome_of_call(const JobStep& step) {
 
 std::string_view state_of_step(const JobStep& step, const std::optional<CallOutcome>& outcome) {
   if (step.is_open()) return "waiting";
+  if (step.kind == StepKind::kLost) return "failed";
   if (step.kind == StepKind::kCall) return outcome && outcome->failures() == 0 ? "done" : "failed";
   return step.kind == StepKind::kSignal && step.state == StepState::kTimedOut ? "timed_out" : "done";
 }

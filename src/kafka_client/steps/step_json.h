@@ -15,7 +15,8 @@
 namespace kontiki::kafka_client {
 
 // By the values of StepKind.
-inline constexpr std::array<std::string_view, 5> kStepKinds{"step", "cursor", "sleep", "signal", "call"};
+inline constexpr std::array<std::string_view, 6> kStepKinds{"step",   "cursor", "sleep",
+                                                            "signal", "call",   "lost"};
 std::optional<StepKind> step_kind_named(std::string_view name);
 
 // None for a step of another kind, and for an open call whose children are not known.

@@ -1,4 +1,5 @@
 """Steps, sleeps and signals over plain HTTP and by the commands."""
+import json
 import random
 import time
 import unittest
@@ -166,6 +167,15 @@ class Steps(HttpStepsTest):
         self.do("topic alter jobs -c max.message.bytes=4MiB")
         self.do("produce jobs --input json", stdin=copy)
         self.assertEqual(self.act(*self.take(), "read")["steps"], [])
+
+    def test_a_letter_with_unreadable_steps_says_so(self) -> None:
+        self.add("a")
+        self.settle("reject", *self.take())
+        letter = json.loads(self.do("dlq show jobs --json"))
+        self.send("dlq.jobs", {"value": "a", "headers": [
+            *letter["headers"], {"name": "__dlq.errors.steps", "value": "damaged"}]})
+        self.assertEqual(self.show("a")["lost_steps"], 1)
+        self.assertIn("steps (some are lost)", self.do("queue job show jobs a"))
 
     def test_limits(self) -> None:
         self.add("large", "many")
