@@ -15,7 +15,7 @@ enum class Exemption : std::uint8_t {
   kStartWithDamage,      // start: a broker refuses its damaged data, and gets an empty disk
   kDelayWithWrongClock,  // delays: "not early" is not judged while clocks jump or drift
   kPowerLossOnFullDisk,  // full disks: they lose their fixed size before the last loss of power
-  kIdWithWrongClock,     // uniqueness: an id may end early while clocks jump, drift or begin ahead
+  kIdWithWrongClock,     // uniqueness, child jobs: an id or a row may end early while clocks are wrong
   kCount,
 };
 

@@ -82,14 +82,17 @@ std::string HeldJobs::judge(const PartitionKey& key, const FoundLog& log, Index 
   const Replayed& replay = replayed(key, log);
   const share::Groups& groups = replay.state.share_groups();
   std::set<Offset> offsets;
-  std::int64_t pages = 0;
+  std::int64_t pages = 0, steps = 0;
   for (const Entry& entry : held) {
     const Entry& whole = log.entries.at(entry.header.index.value - 1);
     if (is_placeholder_of(entry, whole.header)) continue;
     if (!is_part_of(entry, whole, offsets))
       return fmt::format("the held entry {} is not that of the log", entry.header.index.value);
     pages += groups.live_pages_in(entry.header.index, entry.header.index);
+    steps += replay.state.steps().live_entries_in(entry.header.index, entry.header.index);
   }
+  if (const std::int64_t live = replay.state.steps().live_entries_in(Index(1), start); steps != live)
+    return fmt::format("{} of the {} entries with steps up to entry {} are held", steps, live, start.value);
   if (const std::int64_t live = groups.live_pages_in(Index(1), start); pages != live)
     return fmt::format("{} of the {} live pages up to entry {} are held", pages, live, start.value);
   const Offset end = log.entries.at(start.value - 1).header.next_offset();

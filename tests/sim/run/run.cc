@@ -327,6 +327,7 @@ void Run::begin_clients() {
   if (steward_) steward_->begin();
   if (adder_) adder_->begin();
   if (flow_runner_) flow_runner_->begin();
+  if (pipelines_) pipelines_->begin();
 }
 
 // ---- liveness -------------------------------------------------------------------------------------------
@@ -414,6 +415,8 @@ std::string Run::what_is_missing() {
     if (!one->finished()) return "an operator of queues has not finished";
   if (adder_ && !adder_->finished()) return "the adder of jobs has not finished";
   if (flow_runner_ && !flow_runner_->finished()) return "the runner of flows has not finished";
+  if (pipelines_ && !pipelines_->stranded().empty())
+    return "the parent " + pipelines_->stranded() + " is stranded";
   if (steward_ && !steward_->finished()) return "the steward of jobs has not finished";
   for (const auto& sender : unique_senders_)
     if (!sender->finished()) return "a sender of unique jobs has not finished";
@@ -434,6 +437,7 @@ bool Run::settle() {
   if (steward_) steward_->finish();
   if (adder_) adder_->finish();
   if (flow_runner_) flow_runner_->finish();
+  if (pipelines_) pipelines_->finish();
   for (const auto& sender : unique_senders_) sender->finish();
   if (run_until([this] { return what_is_missing().empty(); }, kLivenessUs)) return true;
   if (watch_.verdicts.clean())

@@ -20,6 +20,7 @@
 #include "sim/clients/group_member.h"
 #include "sim/clients/job_adder.h"
 #include "sim/clients/job_steward.h"
+#include "sim/clients/pipeline_runner.h"
 #include "sim/clients/producer.h"
 #include "sim/clients/queue_operator.h"
 #include "sim/clients/share_member.h"
@@ -119,6 +120,10 @@ class Run {
   void begin_unique_senders(Prng& prng, SimNode& host);
   // run_flows.cc
   bool set_up_flows();
+  // run_pipelines.cc
+  bool set_up_pipelines();
+  // No clock jumps, drifts, or begins ahead.
+  bool has_true_clocks() const;
   // run_schedules.cc
   bool begin_schedules();
   void sample_schedules();
@@ -224,6 +229,8 @@ class Run {
   std::unique_ptr<JobAdder> adder_;      // likewise
   // It is null in many runs.
   std::unique_ptr<FlowRunner> flow_runner_;
+  // It is null in many runs.
+  std::unique_ptr<PipelineRunner> pipelines_;
   std::vector<std::unique_ptr<UniqueSender>> unique_senders_;
   std::optional<LimitedRun> limited_;        // in runs with share groups
   std::map<Uuid, std::size_t> topic_plans_;  // by the id that the topic was given

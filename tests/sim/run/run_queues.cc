@@ -32,7 +32,7 @@ bool Run::set_up_shares() {
   for (const std::string& group : share_groups())
     if (!set_up_share_group(group, group == "s0")) return false;
   if (plan_.jobs && !set_up_unique_queue(plan_.moves ? kLettersTopic : "")) return false;
-  if (!set_up_adding() || !set_up_flows()) return false;
+  if (!set_up_adding() || !set_up_flows() || !set_up_pipelines()) return false;
   if (!set_up_limited_queue(plan_.moves ? kLettersTopic : "")) return false;
   return run_for(kSecond);  // until all brokers have the settings
 }
@@ -266,12 +266,14 @@ void Run::audit_queues() {
       watch_.judge("flows", judge_job_flows(whole.log, flow_runner_->accepted(), flow_runner_->lists()));
       continue;
     }
+    if (topic->name == Pipelines::kChildren &&
+        !watch_.exemptions.grant(Exemption::kIdWithWrongClock, !has_true_clocks()))
+      watch_.judge("child jobs", judge_stored_children(whole.log));
+    if (topic->name == Pipelines::kChildren || topic->name == Pipelines::kParents) continue;
     if (topic->name == kUniqueTopic)
-      watch_.judge(
-          "uniqueness",
-          watch_.unique.judge(whole.log, !watch_.exemptions.grant(Exemption::kIdWithWrongClock,
-                                                                  !plan_.are_clocks_right() ||
-                                                                      plan_.has(FaultKind::kClockAtStart))));
+      watch_.judge("uniqueness",
+                   watch_.unique.judge(whole.log, !watch_.exemptions.grant(Exemption::kIdWithWrongClock,
+                                                                           !has_true_clocks())));
     watch_.judge("share groups", watch_.shares.judge(group.key, whole.log, whole.losses));
     watch_.judge("lock ends", watch_.lock_ends.judge(group.key, whole.log, whole.losses));
     watch_.judge("parked jobs", judge_parked_jobs(group.key, whole.log, whole.losses));
