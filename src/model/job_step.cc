@@ -56,6 +56,18 @@ std::optional<JobSteps> decode_steps(Bytes bytes) {
   return steps;
 }
 
+std::optional<JobSteps> decode_carried_steps(Bytes bytes) {
+  auto steps = bytes.size() <= kCarriedStepBytesMax ? decode_steps(bytes) : std::nullopt;
+  return steps && steps->size() <= 2 * kJobStepsMax ? std::move(steps) : std::nullopt;
+}
+
+JobSteps lost_steps(std::size_t count, std::size_t first) {
+  JobSteps steps;
+  while (steps.size() < count)
+    steps.push_back({.kind = StepKind::kLost, .name = std::to_string(first + steps.size())});
+  return steps;
+}
+
 // No handler has seen the end of an open wait for a signal, so its timeout may begin again.
 JobSteps steps_after_redrive(JobSteps of_letter) {
   std::erase_if(of_letter, [](const JobStep& step) {

@@ -22,10 +22,17 @@ inline constexpr std::size_t kJobStepsMax = 1000;
 inline constexpr std::size_t kJobStepBytesMax = 1u << 20;
 inline constexpr std::int64_t kStepWaitMsMax = 366 * std::int64_t{86'400'000};
 
+// All encoded steps of a job stay below this, with their names and with the steps of failed children.
+inline constexpr std::size_t kCarriedStepBytesMax = 4 * kJobStepBytesMax;
+
 // A dead letter has the encoded steps of its job in this header.
 inline constexpr std::string_view kLetterStepsHeader = "__dlq.errors.steps";
-// A redrive sends them back in this one. It counts only in a moved batch, and the stored job does not have it.
+// A redrive sends them back in this one. It counts only in a moved or a restored batch.
 inline constexpr std::string_view kRedriveStepsHeader = "__dlq.redrive.steps";
+// Takes and listings leave these two out.
+constexpr bool is_steps_header(std::string_view name) {
+  return name == kLetterStepsHeader || name == kRedriveStepsHeader;
+}
 
 // Never renumber these two. A step of the kind kLost stands for one that no broker has any more.
 enum class StepKind : std::uint8_t { kValue = 0, kCursor = 1, kSleep = 2, kSignal = 3, kCall = 4, kLost = 5 };
@@ -72,6 +79,10 @@ bool read(ByteReader& in, JobSteps& steps);
 // No steps are no bytes.
 Slice encode_steps(const JobSteps& steps);
 std::optional<JobSteps> decode_steps(Bytes bytes);
+// This is for bytes from a backup or another cluster. It also refuses more than any job can have.
+std::optional<JobSteps> decode_carried_steps(Bytes bytes);
+// So many steps of the kind kLost. Their names are the numbers from `first` on.
+JobSteps lost_steps(std::size_t count, std::size_t first = 0);
 
 // The steps with which the job of a dead letter continues.
 JobSteps steps_after_redrive(JobSteps of_letter);

@@ -148,9 +148,9 @@ std::optional<std::string> Partition::objection_to_time(const RecordBatchView& b
   return range.why_not(timestamp_ms);
 }
 
-Admission Partition::admit(const Slice& bytes, std::int64_t now_ms) const {
+Admission Partition::admit(const Slice& bytes, std::int64_t now_ms, std::size_t uncounted_bytes) const {
   if (!can_produce()) return refused(AdmitError::kNotLeader, "this replica does not lead the partition");
-  if (bytes.size() > config_.max_message_bytes)
+  if (bytes.size() > config_.max_message_bytes + uncounted_bytes)
     return refused(AdmitError::kTooLarge,
                    fmt::format("the batch has {} bytes; the topic's max.message.bytes is {}", bytes.size(),
                                config_.max_message_bytes));

@@ -119,7 +119,7 @@ class Partition {
   bool can_produce() const { return leader_term_ != Term() && started_term_ == leader_term_; }
   // Judges one batch as a producer sent it, against applied and pending batches; changes nothing. The checks
   // and their order are Kafka's: size, CRC, structure, timestamps, then duplicate, epoch, sequence.
-  Admission admit(const Slice& batch, std::int64_t now_ms) const;
+  Admission admit(const Slice& batch, std::int64_t now_ms, std::size_t uncounted_bytes = 0) const;
   // A sentence for the producer, if a record of this batch may not have this timestamp now. admit() sees the
   // timestamps of a compressed batch only in its header.
   std::optional<std::string> objection_to_time(const RecordBatchView& batch, std::int64_t timestamp_ms,

@@ -1,6 +1,7 @@
 #include "records/fetched_records.h"
 
 #include "kafka/compression.h"
+#include "model/marked_batch.h"
 #include "model/record_headers.h"
 
 #include <algorithm>
@@ -52,6 +53,7 @@ std::optional<RecordView> view_of(const RecordBatchView& batch, const RecordBatc
   RecordView view;
   view.offset = batch.base_offset().value + record.offset_delta;
   view.timestamp_ms = batch.is_log_append_time() ? batch.max_timestamp() : record.timestamp;
+  view.is_moved_or_restored = is_written_by_broker(batch) || has_restored_redrives(batch);
   view.key = record.key.transform(as_text);
   view.value = record.value.transform(as_text);
   bool fits = true;

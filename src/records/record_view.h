@@ -17,6 +17,8 @@ struct RecordView {
   std::optional<std::string_view> key;
   std::optional<std::string_view> value;
   std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers;
+  // A broker or a restore has written its batch. Some headers count only then, because clients pass headers on.
+  bool is_moved_or_restored = false;
 };
 
 }  // namespace kontiki::records

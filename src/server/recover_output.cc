@@ -165,7 +165,8 @@ std::string user_losses_as_text(const Plan& plan) {
   else if (plan.may_lose_metadata)
     text += "  perhaps changes of topics, users, rules and settings\n";
   if (may_lose_any(plan, recovery::LogKind::kPartition))
-    text += "  perhaps deletions and acknowledgements, so deleted messages and finished jobs may return\n";
+    text +=
+        "  perhaps deletions and acknowledgements, so deleted messages and finished jobs may return. Jobs may repeat their newest steps, or miss a signal\n";
   if (may_lose_any(plan, recovery::LogKind::kGroups))
     text += "  perhaps offsets that groups have committed\n";
   if (may_lose_any(plan, recovery::LogKind::kTransactions))

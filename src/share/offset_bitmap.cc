@@ -118,6 +118,14 @@ std::optional<Offset> OffsetBitmap::next(Offset from) const {
   return std::nullopt;
 }
 
+Offset OffsetBitmap::highest() const {
+  const auto& [first, chunk] = *chunks_.rbegin();
+  if (chunk.words.empty()) return Offset(first + chunk.list.back());
+  std::size_t word = kChunkWords - 1;
+  while (chunk.words[word] == 0) --word;
+  return Offset(first + static_cast<std::int64_t>(word * 64) + 63 - std::countl_zero(chunk.words[word]));
+}
+
 std::int64_t OffsetBitmap::count_in(Offset first, Offset last) const {
   if (last < first) return 0;
   std::size_t found = 0;

@@ -21,6 +21,8 @@ class OffsetBitmap {
   std::size_t saved_bytes() const { return saved_bytes_; }
   bool contains(Offset offset) const;
   std::optional<Offset> next(Offset from) const;  // the first one from there on
+  // Requires that it is not empty.
+  Offset highest() const;
   std::int64_t count_in(Offset first, Offset last) const;
 
   void insert(Offset offset);

@@ -3,6 +3,7 @@
 #include "backup/contents/job_batch_facts.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/queues.h"
+#include "sasl/crypto.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -13,6 +14,7 @@ namespace kontiki::backup {
 namespace {
 
 constexpr const char* kFactsFile = "facts.jsonl";
+constexpr const char* kStepsFile = "steps.jsonl";
 constexpr char kBeforeTrace = '\xff';  // in the text of a row. JSON cannot hold it
 
 std::string line_of_facts(const TopicPartition& at, const kafka::FactPage& page) {
@@ -21,9 +23,13 @@ std::string line_of_facts(const TopicPartition& at, const kafka::FactPage& page)
     json::object one{{"first", row.first_offset}, {"last", row.last_offset}};
     if (!row.numbers.empty()) one["numbers"] = json::array(row.numbers.begin(), row.numbers.end());
     const std::string_view text = row.text.text();
-    const std::size_t cut = text.find(kBeforeTrace);
-    if (!text.empty()) one["text"] = text.substr(0, cut);
-    if (cut != std::string_view::npos) one["trace"] = text.substr(cut + 1);
+    if (kafka::is_kind_of_steps(page.kind)) {
+      one["base64"] = sasl::to_base64(text);
+    } else if (!text.empty()) {
+      const std::size_t cut = text.find(kBeforeTrace);
+      one["text"] = text.substr(0, cut);
+      if (cut != std::string_view::npos) one["trace"] = text.substr(cut + 1);
+    }
     if (row.moved_by != 0) one["moved_by"] = row.moved_by;
     rows.push_back(std::move(one));
   }
@@ -40,6 +46,11 @@ kafka::JobFact saved_fact(const JsonFields& fields) {
                      fields.number("last", 0, Syntax::kLongMax - 1)};
   std::string text(fields.has("text") ? fields.text("text") : std::string_view());
   if (fields.has("trace")) text.append(1, kBeforeTrace).append(fields.text("trace"));
+  if (fields.has("base64")) {
+    auto bytes = sasl::from_base64(fields.text("base64"));
+    if (!bytes) fields.reject("base64", "base64");
+    text = std::move(bytes).value_or("");
+  }
   if (!text.empty()) row.text = Slice::copy_of(as_bytes(text));
   if (fields.has("moved_by"))
     row.moved_by = fields.number("moved_by", row.last_offset - Syntax::kLongMax + 1, row.first_offset);
@@ -70,6 +81,22 @@ bool has_restored_job(const TopicPartition& at, const kafka::JobFact& row, const
   return offsets.translate(at, row.first_offset) < offsets.translate(at, row.last_offset + 1);
 }
 
+Outcome<void> read_pages(const BackupReader& reader, const Manifest& manifest, const char* file,
+                         const RecordTally& tally,
+                         const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit) {
+  std::set<std::string> wanted;
+  for (const SavedTopic& topic : manifest.topics) wanted.insert(topic.name);
+  return reader.read_lines(file, tally, [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
+    auto saved = facts_in_line(line);
+    if (!saved) return reader.damaged_line(file, number, saved.error());
+    const std::string saved_name = std::exchange(saved->topic, reader.renaming().topic(saved->topic));
+    const bool ties_queues = saved->page.kind == kafka::kCallFacts || saved->page.kind == kafka::kChildFacts;
+    if (!wanted.contains(saved->topic) || (ties_queues && saved->topic != saved_name)) return true;
+    if (const auto visited = visit(*saved); !visited) return unexpected(visited.error());
+    return true;
+  });
+}
+
 }  // namespace
 
 Outcome<void> for_each_fact_page(
@@ -96,6 +123,26 @@ Outcome<void> set_facts(Session& session, const kafka::SetFactsRequest& request)
   return {};
 }
 
+Outcome<void> save_steps(Session& session, BackupWriter& writer, Manifest& manifest) {
+  const std::vector<std::string> kinds = kafka_client::fact_kinds(kafka_client::Carrier::kEarlyFacts);
+  for (SavedTopic& topic : manifest.topics) {
+    if (!metadata::is_queue(topic.settings)) continue;
+    const auto ranges = log_ranges(session, topic.name);
+    if (!ranges) return unexpected(ranges.error());
+    const auto save = [&](const TopicPartition& at, const kafka::FactPage& page) -> Outcome<void> {
+      if (page.rows.empty()) return {};
+      topic.has_steps = true;
+      return writer.add_line(kStepsFile, manifest.steps, line_of_facts(at, page));
+    };
+    for (const auto& [partition, range] : *ranges) {
+      topic.steps_read_below[partition] = range.end;
+      if (auto saved = for_each_fact_page(session, {topic.name, partition}, range.end, kinds, save); !saved)
+        return saved;
+    }
+  }
+  return {};
+}
+
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest) {
   const auto is_kontiki = session.is_kontiki();
   if (!is_kontiki) return unexpected(is_kontiki.error());
@@ -108,6 +155,7 @@ Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manif
       if (page.rows.empty() && page.kind != kafka::kOutcomeFacts) return {};
       manifest.has_job_details |= !page.rows.empty();
       topic.has_batches |= kafka_client::is_batch_kind(page.kind);
+      topic.has_steps |= kafka::is_kind_of_steps(page.kind);
       manifest.has_first_adds |= has_returned_members(page);
       settle_replacements(page, topic.read.at(at.partition).end);
       return writer.add_line(kFactsFile, manifest.facts, line_of_facts(at, page));
@@ -121,20 +169,14 @@ Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manif
   return {};
 }
 
+Outcome<void> read_steps(const BackupReader& reader, const Manifest& manifest,
+                         const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit) {
+  return read_pages(reader, manifest, kStepsFile, manifest.steps, visit);
+}
+
 Outcome<void> read_facts(const BackupReader& reader, const Manifest& manifest,
                          const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit) {
-  std::set<std::string> wanted;
-  for (const SavedTopic& topic : manifest.topics) wanted.insert(topic.name);
-  return reader.read_lines(kFactsFile, manifest.facts,
-                           [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
-                             auto saved = facts_in_line(line);
-                             if (!saved) return reader.damaged_line(kFactsFile, number, saved.error());
-                             saved->topic = reader.renaming().topic(saved->topic);
-                             if (!wanted.contains(saved->topic)) return true;
-                             if (const auto visited = visit(*saved); !visited)
-                               return unexpected(visited.error());
-                             return true;
-                           });
+  return read_pages(reader, manifest, kFactsFile, manifest.facts, visit);
 }
 
 std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& saved,

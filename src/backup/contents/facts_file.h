@@ -1,4 +1,4 @@
-// The file of a backup with the facts about single jobs (docs/format/backup.md). Each line is one page.
+// The two files of a backup with the facts about single jobs (docs/format/backup.md). Each line is one page.
 #pragma once
 
 #include "backup/contents/restored_offsets.h"
@@ -21,11 +21,16 @@ Outcome<void> for_each_fact_page(
 // Gives the page to the cluster, unless its range is empty.
 Outcome<void> set_facts(Session& session, const kafka::SetFactsRequest& request);
 
-// Saves the pages of the manifest's queues, and enters their tally. Kafka has none.
-// It marks the queues that know a batch.
+// Both save pages of the manifest's queues, enter their tally, and mark the queues with steps or batches. Kafka has none.
+// This one runs before the unfinished jobs are listed, and saves the steps and the open calls.
+Outcome<void> save_steps(Session& session, BackupWriter& writer, Manifest& manifest);
+// This one runs after the records are saved, and saves all other kinds.
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest);
 
-// Visits the pages of the manifest's topics. kDamaged if the file is not what the manifest describes.
+// Both visit the pages of the manifest's topics. kDamaged if the file is not what the manifest describes.
+// A queue with a new name has no open calls and no children, so that it touches no pipeline that runs.
+Outcome<void> read_steps(const BackupReader& reader, const Manifest& manifest,
+                         const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit);
 Outcome<void> read_facts(const BackupReader& reader, const Manifest& manifest,
                          const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit);
 

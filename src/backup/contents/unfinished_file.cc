@@ -95,8 +95,11 @@ class UnfinishedSaver {
   // The start of a queue passes a letter whose redrive is still on its way. A page from offset 0 lists that letter.
   Outcome<void> lower_start(const std::string& queue, const TopicPartition& at, std::int64_t& start) {
     const std::string what = fmt::format("list the unfinished jobs of queue '{}'", queue);
-    const kafka::ListUnfinishedRequest request{
-        .group_id = queue, .topic = at.topic, .partition = at.partition, .first_offset = 0};
+    const kafka::ListUnfinishedRequest request{.group_id = queue,
+                                               .topic = at.topic,
+                                               .partition = at.partition,
+                                               .first_offset = 0,
+                                               .knows_steps = true};
     const auto answer = session_.run(
         session_.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
     if (!answer) return unexpected(answer.error());
@@ -130,7 +133,8 @@ Outcome<bool> for_each_unfinished_page(Session& session, const std::string& grou
                                        .topic = at.topic,
                                        .partition = at.partition,
                                        .from_offset = range.begin,
-                                       .first_offset = range.begin};
+                                       .first_offset = range.begin,
+                                       .knows_steps = true};
   do {
     auto answer = session.run(
         session.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);

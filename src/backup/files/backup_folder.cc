@@ -31,7 +31,9 @@ constexpr std::int64_t kBatchesBackupVersion = 7;
 // A row of members has the distance from their first adds.
 constexpr std::int64_t kFirstAddsBackupVersion = 8;
 // A schedule has a key or a priority.
-constexpr std::int64_t kBackupVersion = 9;
+constexpr std::int64_t kScheduleDetailsBackupVersion = 9;
+// A topic has steps or child jobs.
+constexpr std::int64_t kBackupVersion = 10;
 
 json::object settings_json(const SettingValues& settings) {
   json::object all;
@@ -90,7 +92,8 @@ SavedTopic saved_topic(const JsonFields& fields) {
       {},
       static_cast<Codec>(fields.has("codec") ? fields.number("codec", 0, static_cast<int>(Codec::kZstd)) : 0),
       fields.flag("batches"),
-      offsets("starts")};
+      offsets("starts"),
+      fields.flag("steps")};
 }
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
@@ -219,6 +222,7 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                       {"codec", static_cast<int>(topic.codec)},
                       {"only_waiting", topic.has_only_waiting}});
     if (topic.has_batches) topics.back().as_object()["batches"] = true;
+    if (topic.has_steps) topics.back().as_object()["steps"] = true;
     if (!topic.starts.empty())
       topics.back().as_object()["starts"] = json::array(topic.starts.begin(), topic.starts.end());
   }
@@ -253,7 +257,9 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
     return !one.key.empty() || !one.priority.empty();
   });
   const bool has_batches = std::ranges::any_of(manifest.topics, &SavedTopic::has_batches);
-  json::object all{{"version", has_schedule_details      ? kBackupVersion
+  const bool has_steps = std::ranges::any_of(manifest.topics, &SavedTopic::has_steps);
+  json::object all{{"version", has_steps                 ? kBackupVersion
+                               : has_schedule_details    ? kScheduleDetailsBackupVersion
                                : manifest.has_first_adds ? kFirstAddsBackupVersion
                                : has_batches             ? kBatchesBackupVersion
                                : parts != nullptr        ? kCompressedBackupVersion
@@ -268,6 +274,7 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                    {"schemas", tally_json(manifest.schemas)},
                    {"lacks", lacks_json(manifest.lacks)},
                    {"facts", tally_json(manifest.facts)}};
+  if (manifest.steps.count > 0) all["steps"] = tally_json(manifest.steps);
   json::array left;
   for (const auto& [id, partitions] : manifest.left_in_bucket)
     for (const auto& [partition, below] : partitions)
@@ -304,6 +311,7 @@ Outcome<Manifest> parse_manifest(std::string_view text, const std::string& path)
   if (fields.has("lacks"))
     for (const json::value& one : fields.array("lacks")) manifest.lacks.push_back(saved_lack({one, error}));
   if (fields.has("facts")) manifest.facts = saved_tally({fields.field("facts"), error});
+  if (fields.has("steps")) manifest.steps = saved_tally({fields.field("steps"), error});
   if (fields.has("schemas")) manifest.schemas = saved_tally({fields.field("schemas"), error});
   if (fields.has("unfinished")) manifest.unfinished = saved_tally({fields.field("unfinished"), error});
   if (fields.has("left_in_bucket"))

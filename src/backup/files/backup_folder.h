@@ -50,6 +50,10 @@ struct SavedTopic {
   bool has_batches = false;
   // The earliest offsets of a tiered topic's partitions. An object may still have deleted records below them.
   std::vector<std::int64_t> starts = {};
+  // It has jobs or letters with steps, or child jobs.
+  bool has_steps = false;
+  // While a backup runs: by partition, the steps of the jobs below this offset are saved.
+  std::map<std::int32_t, std::int64_t> steps_read_below = {};
 
   // It is 0 if it is not known.
   std::int64_t start_of(std::int32_t partition) const;
@@ -99,6 +103,8 @@ struct Manifest {
   std::optional<PartCounts> parts = {};
   // A running backup sets it when it has saved a row of facts with `moved_by`.
   bool has_first_adds = false;
+  // These are the pages of facts that are read before the unfinished jobs.
+  RecordTally steps = {};
 
   std::size_t messages() const;
   // Keeps these topics, their schedules, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.

@@ -1,6 +1,7 @@
 #include "backup/merging/merge_plan.h"
 
 #include "backup/contents/job_batch_facts.h"
+#include "backup/contents/saved_steps.h"
 #include "backup/files/shared.h"
 #include "base/crc32c.h"
 #include "cli/notice.h"
@@ -205,6 +206,7 @@ Outcome<MergePlan> plan_merge(Io& io, Session& session, const RestoreOptions& op
   const SavedTopic& saved = *std::ranges::find(manifest.topics, options.topics.front(), &SavedTopic::name);
   const auto queue = queue_for_merge(session, saved);
   if (!queue) return unexpected(queue.error());
+  if (const auto fit = check_steps_fit(session, saved, "merged"); !fit) return unexpected(fit.error());
   const auto earlier_id = id_of_earlier_queue(session, saved, *queue);
   if (!earlier_id) return unexpected(earlier_id.error());
   auto states = JobStates::of_backup(reader, manifest, saved);
@@ -213,6 +215,9 @@ Outcome<MergePlan> plan_merge(Io& io, Session& session, const RestoreOptions& op
                  std::nullopt,
                  PresentJobs(saved.name, *earlier_id),
                  mark_for_merge(options, manifest, *queue)};
+  auto steps = MergedSteps::of_backup(reader, manifest, saved, plan.jobs.states);
+  if (!steps) return unexpected(steps.error());
+  plan.steps = std::move(*steps);
   JobStates present;
   const auto found = find_present_jobs(io, session, plan, present);
   if (!found) return unexpected(found.error());
@@ -231,6 +236,7 @@ Outcome<MergePlan> plan_merge(Io& io, Session& session, const RestoreOptions& op
                                 : "they go to another queue, which needs a merge of its own");
     return plan;
   }
+  if (const auto fit = check_steps_fit(session, *letters, "merged"); !fit) return unexpected(fit.error());
   states = JobStates::of_backup(reader, manifest, *letters);
   if (!states) return unexpected(states.error());
   plan.letters = MergePlan::Part{*letters, std::move(*states), *target};

@@ -4,6 +4,7 @@
 
 #include "backup/merging/job_states.h"
 #include "backup/merging/merged_job_batches.h"
+#include "backup/merging/merged_steps.h"
 #include "backup/merging/present_jobs.h"
 #include "backup/restoring/restore_plan.h"
 
@@ -44,6 +45,7 @@ struct MergePlan {
   bool has_copies = false;
   // It is null if the saved queue has no batches.
   std::unique_ptr<MergedJobBatches> batches = {};
+  MergedSteps steps = {};
 };
 
 // Requires that `options` chooses one topic of the manifest. It names a part that it leaves out on `io.err`.

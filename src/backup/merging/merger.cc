@@ -100,7 +100,7 @@ class PartMerger {
         batches_(has_jobs_ ? plan.batches.get() : nullptr),
         merged_lines_(has_jobs_ ? plan.mark.jobs : plan.mark.letters),
         records_(part.target, wall_clock_ms()),
-        loader_(session, part.target.name, batch_form_of(part.target, part.saved.codec)) {}
+        loader_(session, part.target.name, batch_form_of(part.target, part.saved)) {}
 
   // Without `writes` it only counts, and so checks the file. Such a run comes first.
   Outcome<Counts> run(bool writes) {
@@ -161,9 +161,10 @@ class PartMerger {
   }
 
   Outcome<void> add(RecordView record, const MergedJobBatches::Decision* decision) {
-    std::string place, ttl, token, returned;
+    std::string place, ttl, token, returned, steps;
     records_.fit(line_, record, ttl);
     if (has_jobs_) {
+      if (auto added = plan_.steps.add_to(record, steps); !added) return added;
       place = plan_.present.first_place_of(record);
       set_first_place(record, part_.target.name, place);
       if (decision != nullptr) mark_as_returned(record, decision->place, returned);

@@ -90,7 +90,7 @@ class PlacedBatches {
  public:
   PlacedBatches(CopyFiller& filler, const SavedTopic& topic)
       : filler_(filler),
-        form_(batch_form_of(topic, topic.codec)),
+        form_(batch_form_of(topic, topic)),
         has_append_times_(topic.value_of("message.timestamp.type") == "LogAppendTime") {}
 
   Outcome<void> add(const RecordView& record) {

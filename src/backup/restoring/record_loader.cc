@@ -4,6 +4,7 @@
 #include "kafka/job_headers.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/subscriptions.h"
+#include "model/job_step.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>
@@ -29,10 +30,11 @@ std::optional<bool> is_redriven_event(const RecordView& record, std::string_view
 
 }  // namespace
 
-BatchForm batch_form_of(const SavedTopic& topic, Codec codec) {
+BatchForm batch_form_of(const SavedTopic& topic, const SavedTopic& saved) {
   constexpr std::size_t kCodecFrameBytes = 64;
   const std::string stored = topic.value_of("compression.type"), limit = topic.value_of("max.message.bytes");
-  BatchForm form{stored == "uncompressed" ? Codec::kNone : codec};
+  BatchForm form{.codec = stored == "uncompressed" ? Codec::kNone : saved.codec,
+                 .has_steps = saved.has_steps};
   std::from_chars(limit.data(), limit.data() + limit.size(), form.bytes_max);
   form.bytes_max = std::min(form.bytes_max, limits::kMessageBytesMax);
   // Compression makes random bytes a little longer.
@@ -41,7 +43,11 @@ BatchForm batch_form_of(const SavedTopic& topic, Codec codec) {
 }
 
 Outcome<void> RecordLoader::add(const RecordView& record) {
-  if (const auto is_redriven = is_redriven_event(record, saved_topic_); is_redriven == !restores_redrives_) {
+  const std::optional<bool> is_event = is_redriven_event(record, saved_topic_);
+  // A backup has this header only where it counts. The size of a letter's steps, too, is free only in a marked batch.
+  const bool has_steps =
+      form_.has_steps && (header_in(record, kRedriveStepsHeader) || header_in(record, kLetterStepsHeader));
+  if (const auto is_redriven = has_steps ? true : is_event; is_redriven == !restores_redrives_) {
     if (auto flushed = flush(); !flushed) return flushed;
     restores_redrives_ = *is_redriven;
   }
@@ -53,7 +59,10 @@ Outcome<void> RecordLoader::add(const RecordView& record) {
       record.partition == kByKey ? std::nullopt : std::optional<std::int64_t>(record.partition);
   const auto added = producer_->add(partition, timestamp_ms, record.key, record.value);
   if (!added) return not_loaded(added.error());
-  for (const auto& [name, value] : record.headers) (*added)->add({name, value.transform(as_bytes)});
+  const bool has_copied_group = has_steps && is_event == false;
+  for (const auto& [name, value] : record.headers)
+    if (!has_copied_group || name != kafka::kRedriveGroupHeader)
+      (*added)->add({name, value.transform(as_bytes)});
   producer_bytes_ += (*added)->size() + kLoaderBytesPerRecord;
   return producer_bytes_ < kLoaderBytesMax ? Outcome<void>() : flush();
 }

@@ -20,9 +20,11 @@ struct BatchForm {
   Codec codec = Codec::kNone;
   std::size_t bytes_max = limits::kMessageBytesMax;
   bool has_one_time = false;
+  // This one is the loader's own. The records are those of a saved topic with steps.
+  bool has_steps = false;
 };
-// Batches with this codec, unless the topic stores none, and within its max.message.bytes.
-BatchForm batch_form_of(const SavedTopic& topic, Codec codec);
+// Batches with the codec of the saved topic, unless `topic` stores none, and within its max.message.bytes.
+BatchForm batch_form_of(const SavedTopic& topic, const SavedTopic& saved);
 
 class RecordLoader {
  public:

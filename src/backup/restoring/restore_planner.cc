@@ -1,6 +1,7 @@
 #include "backup/restoring/restore_planner.h"
 
 #include "backup/contents/facts_file.h"
+#include "backup/contents/saved_steps.h"
 #include "backup/contents/unfinished_file.h"
 #include "backup/files/shared.h"
 #include "backup/restoring/bucket_topics.h"
@@ -202,6 +203,10 @@ class RestorePlanner {
   }
 
   Outcome<void> check_facts() {
+    if (const auto topic = std::ranges::find_if(topics_, &SavedTopic::has_steps); topic != topics_.end())
+      if (auto checked = check_steps_fit(session_, *topic, "restored"); !checked) return checked;
+    const auto pass = [](const kafka::SetFactsRequest&) { return Outcome<void>{}; };
+    if (auto read = read_steps(plan_.reader, plan_.manifest, pass); !read) return read;
     return read_facts(plan_.reader, plan_.manifest, [this](const kafka::SetFactsRequest& saved) {
       plan_.manifest.has_job_details |= !saved.page.rows.empty();
       return Outcome<void>{};

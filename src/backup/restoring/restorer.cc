@@ -152,7 +152,7 @@ class Restore {
     }
     if (plan_.is_from_bucket(topic) || (topic.records.count == 0 && starts.empty())) return {};
     if (auto skipped = skip_offsets(session_, bases); !skipped) return skipped;
-    BatchForm form = batch_form_of(topic, topic.codec);
+    BatchForm form = batch_form_of(topic, topic);
     form.has_one_time = plan_.with_append_times.contains(topic.name);
     RecordLoader loader(session_, topic.name, form, plan_.reader.renaming().saved_topic(topic.name));
     Progress progress(io_.err, "restored");
@@ -261,10 +261,12 @@ class Restore {
       problems_.emplace_back(
           "the outcomes, errors and ids of jobs, and the order of delayed ones, because only Kontiki takes them");
     if (!plan_.is_kontiki) return {};
-    return read_facts(plan_.reader, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
+    const auto restore = [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       if (kafka_client::is_batch_kind(saved.page.kind)) return {};
       return set_facts(session_, translated(saved, plan_.offsets));
-    });
+    };
+    if (auto set = read_steps(plan_.reader, manifest_, restore); !set) return set;
+    return read_facts(plan_.reader, manifest_, restore);
   }
 
   // A partition takes only ids below its end, so these come after the gap behind the records.

@@ -147,6 +147,10 @@ void RecordSaver::note_unsaved_letters() {
 Outcome<void> RecordSaver::save_job_states() {
   const auto lists_unfinished = session_.is_kontiki();
   if (!lists_unfinished) return unexpected(lists_unfinished.error());
+  // The steps come first. So no saved step claims work that the backup lacks, and a job that ends meanwhile keeps its steps.
+  if (auto saved = *lists_unfinished ? save_steps(session_, job_.writer, job_.manifest) : Outcome<void>{};
+      !saved)
+    return saved;
   const auto with_jobs_aside =
       *lists_unfinished ? save_unfinished(session_, job_.writer, job_.manifest) : std::set<std::string>{};
   if (!with_jobs_aside) return unexpected(with_jobs_aside.error());

@@ -1,6 +1,7 @@
 #include "backup/saving/topic_saver.h"
 
 #include "backup/contents/job_batch_facts.h"
+#include "backup/contents/saved_steps.h"
 #include "backup/saving/batch_census.h"
 #include "metadata/queues.h"
 #include "metadata/settings/topic_configs.h"
@@ -116,6 +117,7 @@ Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
     if (frees_finished) partitions_[record.partition].seen.add(record.offset);
     if (saved.has_only_waiting && !waiting_.select(record)) return true;
     if (is_queue && batch_fields_in(record).after) topic().has_batches = true;
+    settle_steps_in(record, topic());
     if (!job_.chosen.empty()) job_.marks.add(record);
     const bool is_carried = !saved.has_only_waiting && waiting_.is_listed(record);
     if (const auto kept = is_carried ? carried_.add(record) : write(to_json_line(record)); !kept)

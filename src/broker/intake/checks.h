@@ -13,7 +13,6 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <vector>
 
 namespace kontiki::broker::intake {
 
@@ -49,8 +48,6 @@ struct Facts {
   bool turns_on_batches = false;  // by settings_first
   // It announces the members and followers among the stored jobs.
   std::optional<partition::JoinJobBatches> joins = {};
-  // The jobs of a redrive continue with these steps.
-  std::vector<partition::SaveSteps> steps = {};
   // The batch may be stored only after this change of the topic. It is checked anew then. An empty change only waits.
   std::optional<metadata::SetTopicConfigs> settings_first = {};
   std::optional<std::uint64_t> missed_schemas = {};  // a digest of the ids that the subject lacks

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "broker/intake/joining_jobs.h"
+#include "broker/intake/redriven_steps.h"
 #include "kafka/compression.h"
 #include "model/copied_batch.h"
 #include "model/marked_batch.h"
@@ -145,6 +146,8 @@ void CopiedBatches::add(const RecordBatchView& batch) {
     stored = has_records ? kafka::compressed(*cut, batch.codec()) : *cut;
   }
   stamp(stored.writable(), place_.end, place_.leader_epoch);
+  if (place_.takes_steps)
+    entries_.append_range(redriven_steps(*RecordBatchView::parse(stored.bytes()), place_.queue));
   announce_jobs(*RecordBatchView::parse(stored.bytes()), is_moved);
   const std::int64_t date_ms = date_of(*RecordBatchView::parse(stored.bytes()), is_moved);
   const Offset behind = source_offset_behind(batch);

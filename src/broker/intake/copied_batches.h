@@ -31,6 +31,8 @@ class CopiedBatches {
     // This is the name of a queue whose members and followers are announced. It is empty for any other topic.
     std::string queue = {};
     bool has_batches = false;
+    // The cluster's level allows steps.
+    bool takes_steps = false;
   };
   CopiedBatches(kafka::CopyRecordsRequest::Partition fetched, const Place& place);
 

@@ -1,7 +1,6 @@
 #include "broker/intake/intake.h"
 
 #include "broker/intake/recoding.h"
-#include "broker/intake/redriven_steps.h"
 #include "broker/intake/rewrite.h"
 #include "kafka/compression.h"
 
@@ -83,11 +82,9 @@ Outcome take_in(const Slice& batch, partition::Admission admission, CheckList ch
     return std::move(*refusal);
   }
   if (accepted.facts.settings_first) return Postponed{std::move(accepted.facts.settings_first)};
-  accepted.facts.steps = redriven_steps(*open, arrival, accepted.facts);
-  // A moved batch changes only if it has repeats or steps, and keeps the date of its arrival.
+  // A moved batch changes only if it has repeats, and keeps the date of its arrival.
   const bool is_moved = arrival.origin == Origin::kMove;
-  const bool stays = is_moved && accepted.facts.steps.empty() &&
-                     (!accepted.facts.unique || accepted.facts.unique->records.empty());
+  const bool stays = is_moved && (!accepted.facts.unique || accepted.facts.unique->records.empty());
   const std::int64_t date_ms = accepted.admission.max_timestamp;
   const auto rewritten = stays ? std::nullopt : rewrite(*open, accepted.facts, accepted.admission);
   if (is_moved) accepted.admission.max_timestamp = date_ms;

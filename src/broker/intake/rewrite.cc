@@ -22,7 +22,7 @@ std::optional<Slice> rewrite(const OpenBatch& batch, const Facts& facts, partiti
     admission.max_timestamp = facts.times ? std::max<std::int64_t>(facts.times->newest, -1) : -1;
   // Clients pass headers on. With its token, a job that is sent back would vanish.
   const bool has_tokens = facts.has_call_headers || (facts.unique && !facts.unique->jobs.more.tokens.empty());
-  if (!dates_delays && !has_repeats && !has_tokens && facts.steps.empty()) return std::nullopt;
+  if (!dates_delays && !has_repeats && !has_tokens) return std::nullopt;
 
   std::vector<NewRecord> kept;
   batch.for_each([&](const OpenBatch::Record& record) {
@@ -33,7 +33,7 @@ std::optional<Slice> rewrite(const OpenBatch& batch, const Facts& facts, partiti
     NewRecord& copy =
         kept.emplace_back(is_dated ? admission.admitted_ms : record.timestamp, record.key, record.value);
     for_each_header(record, [&](const RecordHeader& one) {
-      if (!kafka::is_token_header(one.name) && one.name != kRedriveStepsHeader) copy.add(one);
+      if (!kafka::is_token_header(one.name)) copy.add(one);
     });
   });
   admission.offset_count = static_cast<std::uint32_t>(kept.size());

@@ -2,9 +2,12 @@
 
 #include "broker/queue/job_batch_facts.h"
 #include "broker/queue/queues.h"
+#include "broker/queue/steps/child_facts.h"
+#include "broker/queue/steps/step_facts.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gathered_list.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
 
 #include <algorithm>
 #include <iterator>
@@ -20,7 +23,6 @@ using kafka::FactPage;
 using kafka::JobFact;
 
 constexpr std::int64_t kForgottenOutcome = -1;
-constexpr std::size_t kFactTextBytes = 256u << 10;  // fill a page
 static_assert(share::JobNotes::kEndingsMax < FactPage::kRowsMax);
 
 struct FactImport {
@@ -181,6 +183,18 @@ bool take_runs_of_batches(FactImport& into) {
   return take_batch_facts(into.state, into.queue, into.page, into.commands);
 }
 
+bool take_rows_of_steps(FactImport& into) {
+  return take_step_facts(into.state, into.queue, into.page, into.commands);
+}
+
+bool take_rows_of_calls(FactImport& into) {
+  return take_call_facts(into.state, into.queue, into.page, into.commands);
+}
+
+bool take_rows_of_children(FactImport& into) {
+  return take_child_facts(into.state, into.queue, into.page, into.commands);
+}
+
 struct FactKind {
   std::string_view name;
   std::size_t numbers;  // of a row
@@ -189,6 +203,9 @@ struct FactKind {
   bool (*take)(FactImport&);  // false: a row is not sound
 };
 constexpr FactKind kFactKinds[] = {
+    {kafka::kStepFacts, 0, false, list_jobs_with_steps, take_rows_of_steps},
+    {kafka::kCallFacts, 0, false, list_call_facts, take_rows_of_calls},
+    {kafka::kChildFacts, 0, false, list_child_facts, take_rows_of_children},
     {kafka::kCancelledFacts, 0, false, list_cancelled_facts, take_cancelled_facts},
     {kafka::kOutcomeFacts, 2, true, list_outcome_facts, take_outcome_facts},
     {kafka::kErrorFacts, 0, false, list_error_facts, take_error_facts},
@@ -203,6 +220,39 @@ const FactKind* kind_of_facts(const FactPage& page) {
   const bool has_offsets = page.from_offset >= 0 && page.from_offset < page.end_offset &&
                            page.end_offset <= share::kOffsetMax.value;
   return has_offsets && kind != std::end(kFactKinds) ? kind : nullptr;
+}
+
+using FactsSet = std::move_only_function<void(kafka::ErrorCode)>;
+
+void propose_facts(PartitionHost& host, const std::vector<partition::Command>& commands,
+                   std::int64_t deadline_us, FactsSet done) {
+  using kafka::ErrorCode;
+  if (commands.empty()) return done(ErrorCode::kNone);
+  auto answer = [then = std::move(done)](std::vector<ErrorCode> errors) mutable {
+    std::erase(errors, ErrorCode::kNone);
+    then(errors.empty() ? ErrorCode::kNone : errors.front());
+  };
+  const auto all = std::make_shared<GatheredList<ErrorCode>>(
+      GatheredList<ErrorCode>{{}, commands.size(), std::move(answer)});
+  for (const partition::Command& command : commands)
+    host.propose(command, deadline_us, [all](ErrorCode error) { all->add({error}); });
+}
+
+// A promotion may come while the log is read. The source's steps must not follow those of this cluster's workers.
+void propose_step_facts(ShardContext& shard, PartitionHost& host, std::vector<partition::Command> commands,
+                        std::int64_t deadline_us, FactsSet done) {
+  using kafka::ErrorCode;
+  auto compared = [&shard, id = host.id(), was_copy = host.is_copy(), deadline_us,
+                   answer = std::move(done)](const std::vector<partition::Command>& left) mutable {
+    PartitionHost* leader = shard.host(id);
+    if (leader == nullptr || !leader->serves()) return answer(ErrorCode::kNotLeaderOrFollower);
+    if (was_copy && !leader->takes_copied()) return answer(ErrorCode::kPolicyViolation);
+    if (!left.empty() && (!leader->replica()->finds_room() ||
+                          leader->partition().steps().bytes() >= partition::StepTable::kCarriedBytesMax))
+      return answer(ErrorCode::kNotEnoughReplicas);
+    propose_facts(*leader, left, deadline_us, std::move(answer));
+  };
+  drop_present_steps(shard, host.id(), std::move(commands), deadline_us, std::move(compared));
 }
 
 }  // namespace
@@ -248,14 +298,11 @@ void set_facts(ShardContext& shard, PartitionHost& host, const FactPage& page, s
         adopted != nullptr && !shard.queues().memory().thin_out(host, *adopted))
       commands->clear();
   if (!commands || commands->empty()) return done(commands ? ErrorCode::kNone : ErrorCode::kInvalidRequest);
-  auto answer = [then = std::move(done)](std::vector<ErrorCode> errors) mutable {
-    std::erase(errors, ErrorCode::kNone);
-    then(errors.empty() ? ErrorCode::kNone : errors.front());
-  };
-  const auto all = std::make_shared<GatheredList<ErrorCode>>(
-      GatheredList<ErrorCode>{{}, commands->size(), std::move(answer)});
-  for (const partition::Command& command : *commands)
-    host.propose(command, deadline_us, [all](ErrorCode error) { all->add({error}); });
+  if (kafka::is_kind_of_steps(page.kind) && shard.cluster().level() < metadata::kLevelOfSteps)
+    return done(ErrorCode::kUnsupportedVersion);
+  if (page.kind == kafka::kStepFacts)
+    return propose_step_facts(shard, host, std::move(*commands), deadline_us, std::move(done));
+  propose_facts(host, *commands, deadline_us, std::move(done));
 }
 
 }  // namespace kontiki::broker

@@ -16,6 +16,7 @@ class PartitionHost;
 class ShardContext;
 
 // Adds the rows to an empty page, and lowers its end if it gets full. False for an unknown kind or impossible offsets. Pure.
+// The rows of steps still need read_step_facts().
 bool fill_facts(const partition::Partition& state, kafka::FactPage& page);
 // The commands that give a partition of `queue` these facts. They hold only the differences, so a repeated page takes no
 // disk. None if the page is not sound. Pure.

@@ -50,7 +50,7 @@ std::size_t copy_content(const RecordBatchView::Record& record, std::size_t byte
   if (record.key) job.key = copy(*record.key, bytes_max);
   if (record.value) job.value = copy(*record.value, bytes_max);
   for_each_header(record, [&](const RecordHeader& header) {
-    if (header.name == kLetterStepsHeader && bytes_max != std::size_t{INT32_MAX}) return;
+    if (is_steps_header(header.name) && bytes_max != std::size_t{INT32_MAX}) return;
     auto& shown = job.headers.emplace_back();
     shown.name = copy(as_bytes(header.name), header.name.size());
     if (header.value) shown.value = copy(*header.value, header.value->size());

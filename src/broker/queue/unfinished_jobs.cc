@@ -63,7 +63,7 @@ void show_waiting_as_ready(const partition::StepTable& steps, const StepKeeper& 
   const bool first_waits = waits(run.first);
   for (Offset job = run.first + 1; job <= run.last; ++job)
     if (first_waits || waits(job)) run.last = job - 1;
-  if (first_waits) run.due_ms = run.deliveries == 0 ? kDueAlready : 0;
+  if (first_waits) run.due_ms = run.deliveries == 0 && run.rank ? kDueAlready : 0;
 }
 
 UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Offset from, Offset end,

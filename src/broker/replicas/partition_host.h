@@ -199,8 +199,9 @@ class PartitionHost final : public PartitionContext {
   Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
                    const partition::UniqueJobs* jobs = nullptr,
                    const partition::JoinJobBatches* joins = nullptr,
-                   const partition::AnnounceChildren* children = nullptr,
-                   std::span<const partition::SaveSteps> steps = {});
+                   const partition::AnnounceChildren* children = nullptr);
+  // The topic is a queue, or a restore is about to make it one.
+  bool takes_steps() const;
   // partition_intake.cc
   intake::Arrival arrival(intake::Origin origin) const;
   intake::Budget unpacking_budget() const;

@@ -66,8 +66,7 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
     shard_.replicas().recent_batches().add(accepted.batch, std::move(accepted.unpacked));
   if (accepted.facts.unique) return propose_unique(accepted, deadline_us, done);
   if (accepted.facts.lacks_ids) rare_.edit().batch_without_ids = accepted.admission.base_offset;
-  const Progress progress = propose(accepted.batch, accepted.admission, done, nullptr, accepted.joins(),
-                                    nullptr, accepted.facts.steps);
+  const Progress progress = propose(accepted.batch, accepted.admission, done, nullptr, accepted.joins());
   if (Rare* rare = rare_.find()) rare->batch_without_ids = kNoOffset;
   return progress;
 }

@@ -4,12 +4,15 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "broker/intake/redriven_steps.h"
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/saved_times.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
+#include "metadata/settings/unfinished_restore.h"
 #include "model/copied_batch.h"
 #include "partition/redrive_marks.h"
 
@@ -54,6 +57,11 @@ void correct_largest_timestamp(const Slice& batch, std::int64_t newest_ms) {
   copy_bytes(corrected.bytes().first(RecordBatchView::kHeaderBytes), batch.writable().data());
 }
 
+bool is_restored(const Slice& batch) {
+  const auto header = RecordBatchView::parse(batch.bytes());
+  return header && has_restored_redrives(*header);
+}
+
 void warn_of_undated(ShardContext& shard, const std::string& topic) {
   if (!shard.replicas().may_log_undated(topic)) return;
   log(LogLevel::kWarning,
@@ -81,6 +89,9 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
     return Progress::kHandled;
   }
   partition::Admission admission = partition_.admit(batch, shard_.dating_ms());
+  if (admission.error == partition::AdmitError::kTooLarge && is_restored(batch))
+    admission = partition_.admit(batch, shard_.dating_ms(),
+                                 intake::restored_step_bytes(*RecordBatchView::parse(batch.bytes())));
   if (admission.log_append_time_ms < 0) shard_.clock().witness(admission.max_timestamp);
   if (next.is_version2 && admission.lacks_earlier &&
       admission.verdict == partition::Admission::Verdict::kAppend) {
@@ -94,6 +105,13 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
     note_refused(sequence_of(batch));
     done(failure(kafka::ErrorCode::kNotEnoughReplicas,
                  "the disks of too many brokers are nearly full: delete topics, or keep less of them"));
+    return Progress::kHandled;
+  }
+  if (has_new_sequence && partition_.steps().bytes() >= partition::StepTable::kCarriedBytesMax &&
+      is_restored(batch)) {
+    note_refused(sequence_of(batch));
+    done(failure(kafka::ErrorCode::kNotEnoughReplicas,
+                 "the unfinished jobs of this partition have too many steps: try later"));
     return Progress::kHandled;
   }
   // What was held is not judged yet: the earlier one may have waited for its answer.
@@ -130,6 +148,12 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
   return Progress::kHandled;
 }
 
+bool PartitionHost::takes_steps() const {
+  const auto here = shard_.cluster().partition(id_);
+  return shard_.cluster().level() >= metadata::kLevelOfSteps &&
+         (rare_->queue.rules || (here && metadata::has_loading_settings(here->topic->configs)));
+}
+
 ProducerOrder::Now PartitionHost::order_now() const {
   return {partition_, shard_.clock().monotonic_us()};
 }
@@ -160,8 +184,7 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
 PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partition::Admission& admission,
                                                ProduceDone& done, const partition::UniqueJobs* jobs,
                                                const partition::JoinJobBatches* joins,
-                                               const partition::AnnounceChildren* children,
-                                               std::span<const partition::SaveSteps> steps) {
+                                               const partition::AnnounceChildren* children) {
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return Progress::kNoRoom;
   partition_.stamp(batch.writable(), admission);
@@ -180,9 +203,11 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
   std::span<const multiraft::Proposal> proposals = std::span(all).first(count);
   // The steps come first, so that no job can be committed without its own.
   std::vector<multiraft::Proposal> with_steps;
-  if (!steps.empty()) {
-    for (const partition::SaveSteps& save : steps)
-      with_steps.push_back({.kind = EntryKind::kCommand, .payload = partition::encode(save)});
+  const auto view = RecordBatchView::parse(batch.bytes());
+  CHECK(view.has_value(), "an admitted batch parses");
+  if (partition::may_name_groups(*view) && takes_steps())
+    with_steps = intake::redriven_steps(*view, name_.topic);
+  if (!with_steps.empty()) {
     with_steps.append_range(proposals);
     proposals = with_steps;
   }
@@ -193,8 +218,6 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
     done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
     return Progress::kHandled;
   }
-  const auto view = RecordBatchView::parse(batch.bytes());
-  CHECK(view.has_value(), "an admitted batch parses");
   if (Rare* rare = rare_.find();
       rare != nullptr && (view->is_transactional() || partition::may_name_groups(*view)))
     rare->plain_from = share::kOffsetMax;

@@ -41,7 +41,7 @@ PartitionHost::Progress PartitionHost::propose_unique(intake::Accepted& accepted
   if (has_ids && !unique.jobs.has_batch)
     return answer_behind(unique.jobs, accepted.batch, deadline_us, std::move(done));
   return propose(accepted.batch, accepted.admission, done, has_ids ? &unique.jobs : nullptr, accepted.joins(),
-                 unique.children.calls.empty() ? nullptr : &unique.children, accepted.facts.steps);
+                 unique.children.calls.empty() ? nullptr : &unique.children);
 }
 
 // The first attempt may have left no record to wait for.

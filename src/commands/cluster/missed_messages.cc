@@ -7,6 +7,7 @@
 #include "metadata/settings/queue_configs.h"
 #include "metadata/settings/topic_configs.h"
 #include "model/era.h"
+#include "model/marked_batch.h"
 #include "model/record_batch.h"
 #include "model/time_headers.h"
 #include "records/json_record.h"
@@ -20,12 +21,11 @@
 namespace kontiki::commands {
 namespace {
 
-// Says by the last offset of each batch whether a broker has written it. No client may use a negative epoch.
+// Says by the last offset of each batch whether a broker has written it.
 std::map<std::int64_t, bool> written_by_brokers(Bytes batches) {
   std::map<std::int64_t, bool> all;
   while (const auto batch = RecordBatchView::parse(batches)) {
-    all[batch->base_offset().value + batch->last_offset_delta()] =
-        batch->producer_id().value >= 0 && batch->producer_epoch() < 0;
+    all[batch->base_offset().value + batch->last_offset_delta()] = is_written_by_broker(*batch);
     batches = batches.subspan(batch->size());
   }
   return all;

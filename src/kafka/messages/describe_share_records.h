@@ -152,6 +152,8 @@ struct DescribeShareRecordsResponse {
     bool is_subscription = false;
     std::string letter_topic = {};
     std::vector<Worker> workers = {};
+    // It changes with the steps, the calls and the child jobs of the partition, and is 0 if it has none.
+    std::int64_t steps_version = 0;
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -193,6 +195,7 @@ struct DescribeShareRecordsResponse {
       v.tagged("sleeping", sleeping, 80, since(0));
       v.tagged("awaiting_signal", awaiting_signal, 81, since(0));
       v.tagged("awaiting_children", awaiting_children, 82, since(0));
+      v.tagged("steps_version", steps_version, 85, since(0));
     }
   };
 

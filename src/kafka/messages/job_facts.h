@@ -23,6 +23,15 @@ inline constexpr std::string_view kCancelledFacts = "cancelled";
 inline constexpr std::string_view kOutcomeFacts = "outcomes";  // all are in one page
 inline constexpr std::string_view kErrorFacts = "errors";
 inline constexpr std::string_view kIdFacts = "ids";
+// The text of a row has the bytes of encode_steps(). An imported page deletes no step.
+inline constexpr std::string_view kStepFacts = "steps";
+// A row has the open calls of a parent, or ties a child job to its call. Only brokers read its text.
+inline constexpr std::string_view kCallFacts = "calls";
+inline constexpr std::string_view kChildFacts = "children";
+// These three need feature level 13, and their texts are binary.
+constexpr bool is_kind_of_steps(std::string_view kind) {
+  return kind == kStepFacts || kind == kCallFacts || kind == kChildFacts;
+}
 // In these two, the text of a row is the name of a batch, and BatchFactNumber gives the places of its numbers.
 inline constexpr std::string_view kMemberFacts = "members";
 inline constexpr std::string_view kFollowerFacts = "followers";

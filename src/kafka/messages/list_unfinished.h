@@ -50,6 +50,8 @@ struct ListUnfinishedRequest {
   // This is from_offset of the listing's first page. The leader needs it to keep followers behind their members.
   // A queue with unfinished followers answers UNSUPPORTED_VERSION without it, since an older client would lose the batches.
   std::int64_t first_offset = -1;
+  // A queue with steps or child jobs answers UNSUPPORTED_VERSION without it, since an older client would lose them.
+  bool knows_steps = false;
 
   friend bool operator==(const ListUnfinishedRequest&, const ListUnfinishedRequest&) = default;
   template <class V>
@@ -60,6 +62,7 @@ struct ListUnfinishedRequest {
     v("from_offset", from_offset);
     v("timeout_ms", timeout_ms);
     v.tagged("first_offset", first_offset, 0, since(0), std::int64_t{-1});
+    v.tagged("knows_steps", knows_steps, 1, since(0), false);
   }
 };
 

@@ -11,6 +11,9 @@ constexpr QueueState kQueueStates[] = {
     {"records", Carrier::kTopic, "Partition.high_watermark Partition.log_start Partition.rare Rare.gaps"},
     {"settings", Carrier::kTopic, "Topic.name Topic.configs Topic.partitions"},
     {"groups and earlier ids", Carrier::kTies, "Topic.id Topic.copy Partition.share_groups Groups.windows"},
+    // A step that has closed meanwhile also closes its call, so the calls come first.
+    {kafka::kCallFacts, Carrier::kEarlyFacts, "Rare.child_jobs"},
+    {kafka::kStepFacts, Carrier::kEarlyFacts, "Rare.steps"},
     {"unfinished jobs", Carrier::kUnfinished, "Window.start Window.ranges Window.parked JobNotes.revoked"},
     {"order", Carrier::kUnfinished, "Window.ranks Window.last_rank"},
     {"jobs and letters on their way", Carrier::kUnfinished,
@@ -25,6 +28,7 @@ constexpr QueueState kQueueStates[] = {
     {kafka::kMemberFacts, Carrier::kFacts,
      "Rare.batches JobBatches.group JobBatches.batches JobBatches.members"},
     {kafka::kFollowerFacts, Carrier::kFacts, "JobBatches.followers"},
+    {kafka::kChildFacts, Carrier::kFacts, ""},
     {"schedules", Carrier::kSchedules,
      "Schedule.name Schedule.partition Schedule.cron Schedule.zone Schedule.every_ms Schedule.value "
      "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Schedule.key Schedule.priority "
@@ -50,10 +54,10 @@ bool is_batch_kind(std::string_view kind) {
   return kind == kafka::kMemberFacts || kind == kafka::kFollowerFacts;
 }
 
-std::vector<std::string> fact_kinds() {
+std::vector<std::string> fact_kinds(Carrier carrier) {
   std::vector<std::string> kinds;
   for (const QueueState& state : kQueueStates)
-    if (state.carrier == Carrier::kFacts) kinds.emplace_back(state.name);
+    if (state.carrier == carrier) kinds.emplace_back(state.name);
   return kinds;
 }
 
@@ -61,7 +65,13 @@ Task<kafka::ListFactsResponse> list_facts(Client& client, const kafka::ListFacts
   const std::string action =
       fmt::format("read the state of the queue '{}' ({})", request.topic, request.kind);
   const TopicPartition at{request.topic, request.partition};
-  auto response = co_await client.ask_leader(at, request, action, Wait(request.timeout_ms));
+  const auto asking = client.ask_leader(at, request, action, Wait(request.timeout_ms));
+  auto answer = co_await attempt(asking);
+  if (!answer && answer.error().error == kafka::ErrorCode::kInvalidRequest &&
+      kafka::is_kind_of_steps(request.kind))
+    answer = kafka::ListFactsResponse{.page = {request.kind, request.from_offset, request.end_offset},
+                                      .digest = 1};
+  auto response = co_await std::move(answer);
   if (response.page.end_offset <= request.from_offset)
     co_await check(kafka::ErrorCode::kCorruptMessage, action);
   co_return response;

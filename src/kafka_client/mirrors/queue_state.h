@@ -18,6 +18,7 @@ namespace kontiki::kafka_client {
 enum class Carrier : std::uint8_t {
   kTopic,       // with the records and settings, as for any topic
   kUnfinished,  // the pages of ListUnfinished and ListDelayed
+  kEarlyFacts,  // as kFacts, but they are read before the unfinished jobs
   kFacts,       // the pages of ListFacts, whose kind is the name
   kSchedules,   // ListSchedules
   kTies,        // DescribeTies
@@ -32,9 +33,9 @@ struct QueueState {
 std::span<const QueueState> queue_states();
 bool is_batch_kind(std::string_view kind);
 // They are in the order in which they are carried.
-std::vector<std::string> fact_kinds();
+std::vector<std::string> fact_kinds(Carrier carrier = Carrier::kFacts);
 
-// Only Kontiki serves these two.
+// Only Kontiki serves these two. A broker that knows no steps has no facts of their kinds.
 Task<kafka::ListFactsResponse> list_facts(Client& client, const kafka::ListFactsRequest& request);
 using TiesByTopic = std::map<std::string, kafka::TopicTies>;
 Task<TiesByTopic> describe_ties(Client& client, const std::vector<std::string>& topics);

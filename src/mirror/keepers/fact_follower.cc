@@ -9,9 +9,9 @@
 namespace kontiki::mirror {
 
 // The known pages are compared side by side, because a million ids are 300 round trips.
-Task<> FactFollower::round(Client& source, const TopicPartition& at, std::int64_t end, const Send& send) {
+Task<> FactFollower::round(Client& source, const TopicPartition& at, const std::vector<std::string>& kinds,
+                           std::int64_t end, const Send& send) {
   constexpr std::size_t kRememberedRowsMin = 64;  // a shorter page joins the next one
-  const std::vector<std::string> kinds = kafka_client::fact_kinds();
   for (const std::string& kind : kinds) {
     std::map<std::int64_t, Sent>& pages = sent_[kind];
     std::vector<kafka::ListFactsRequest> requests;

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace kontiki::mirror {
 
@@ -16,7 +17,8 @@ class FactFollower {
  public:
   using Send = std::function<Task<>(const kafka::FactPage&)>;
   // The copy has the records below `end`, and the finished jobs among them. Arguments outlive the Task.
-  Task<> round(Client& source, const TopicPartition& at, std::int64_t end, const Send& send);
+  Task<> round(Client& source, const TopicPartition& at, const std::vector<std::string>& kinds,
+               std::int64_t end, const Send& send);
 
  private:
   struct Sent {

@@ -207,7 +207,8 @@ Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader,
       begun[at] = {
           .start = kafka_client::first_unfinished(one),
           .counts = {kafka_client::first_unfinished(one), one.lag, one.locked, one.backing_off, one.released,
-                     one.moving_letters, one.delayed, one.end_offset, one.result_offset}};
+                     one.moving_letters, one.delayed, one.end_offset, one.result_offset, one.steps_version},
+          .has_steps = one.steps_version != 0};
     }
   } else {
     const kafka_client::GroupOffsets starts =
@@ -224,6 +225,7 @@ Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader,
     if (!read.contains(at.topic)) continue;
     const Spot& known = begun[at];
     into.push_back({reader.group, at, &topics.at(at.topic), known.start, known.counts, -1, target});
+    into.back().has_steps = known.has_steps;
     if (reader.group == at.topic && metadata::results_ms_of(into.back().topic->settings) > 0)
       into.back().results = metadata::results_topic(at.topic);
   }
@@ -293,13 +295,22 @@ Task<> JobKeeper::copy_spot(Spot& spot) {
       !(has_tries && work_.loop.now_us() - copied.at_us >= kCopyAgainUs))
     co_return;
   copied.copy_end = -1;
+  copied.may_have_steps |= spot.has_steps;
   if (spot.group.empty()) co_await copy_waiting(spot);
   bool is_whole = spot.group.empty();
-  for (int passes = 0; passes < 3 && !is_whole; ++passes) is_whole = co_await copy_unfinished(spot, copied);
+  Outcome<> steps_copied;
+  for (int passes = 0; passes < 3 && !is_whole; ++passes) {
+    // A copy may lack the room for further steps until its jobs are finished. So a failure does not hold up those pages.
+    const Task<> copying = copy_facts(spot, copied, kafka_client::Carrier::kEarlyFacts);
+    steps_copied = co_await attempt(copying);
+    is_whole = co_await copy_unfinished(spot, copied);
+  }
   if (!is_whole)
     co_await check(ErrorCode::kRequestTimedOut, fmt::format("copy the jobs of the group '{}'", spot.group),
                    "it goes back again and again");
-  co_await copy_facts(spot, copied);
+  co_await copy_facts(spot, copied, kafka_client::Carrier::kFacts);
+  co_await std::move(steps_copied);
+  copied.may_have_steps = spot.has_steps;
   copied.counts = spot.counts;
   copied.copy_end = spot.copy_end;
   copied.at_us = work_.loop.now_us();
@@ -315,7 +326,8 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
                                        .topic = spot.at.topic,
                                        .partition = spot.at.partition,
                                        .from_offset = spot.start,
-                                       .first_offset = spot.start};
+                                       .first_offset = spot.start,
+                                       .knows_steps = true};
   std::optional<kafka_client::DueTimes> aside;
   std::int64_t from = 0;
   for (bool has_more = true; has_more;) {

@@ -30,7 +30,7 @@ class JobKeeper {
   void report(std::vector<std::string>& notes) const;
 
  private:
-  using Counts = std::array<std::int64_t, 9>;
+  using Counts = std::array<std::int64_t, 10>;
   // A group in a partition. The empty group stands for the waiting records.
   struct Spot {
     std::string group = {};
@@ -44,6 +44,8 @@ class JobKeeper {
     bool awaits_redriven = false;  // the jobs of its finished letters have not arrived
     // The copy may lack members that its finished jobs have added.
     bool awaits_members = false;
+    // The source has steps, calls or children here.
+    bool has_steps = false;
   };
   struct Copied {
     Counts counts = {};
@@ -53,6 +55,7 @@ class JobKeeper {
     std::uint64_t round = 0;
     std::int64_t first_finished = 0;  // offsets of the first page
     FactFollower facts = {};
+    bool may_have_steps = true;
   };
   struct Reader {
     std::string group;
@@ -71,7 +74,7 @@ class JobKeeper {
   // job_keeper_state.cc
   Task<> read_ties();
   Task<> copy_lineages();
-  Task<> copy_facts(Spot& spot, Copied& copied);
+  Task<> copy_facts(Spot& spot, Copied& copied, kafka_client::Carrier carrier);
   Task<> await_members(Spot& spot);
   Task<> await_redriven(Spot& spot, Copied& copied, const kafka::CopyJobsRequest& page);
 

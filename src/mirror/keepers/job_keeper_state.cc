@@ -37,9 +37,12 @@ Task<> JobKeeper::copy_lineages() {
   co_await run_each(requests.size(), note);
 }
 
-Task<> JobKeeper::copy_facts(Spot& spot, Copied& copied) {
+Task<> JobKeeper::copy_facts(Spot& spot, Copied& copied, kafka_client::Carrier carrier) {
   if (!is_from_kontiki_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings))
     co_return;
+  std::vector<std::string> kinds = kafka_client::fact_kinds(carrier);
+  if (!spot.has_steps && !copied.may_have_steps) std::erase_if(kinds, kafka::is_kind_of_steps);
+  if (kinds.empty()) co_return;
   // The pages of this round may have finished jobs that have arrived since it began.
   const std::vector<TopicPartition> own(1, spot.at);
   const Task<Offsets> asking =
@@ -51,9 +54,13 @@ Task<> JobKeeper::copy_facts(Spot& spot, Copied& copied) {
     if (kafka_client::is_batch_kind(page.kind) && !page.rows.empty()) co_await await_members(spot);
     const kafka::CopyJobsRequest request{.facts = page};
     const Task<bool> sending = send(spot, request);
-    co_await sending;
+    auto sent = co_await attempt(sending);
+    // A broker that knows no steps has none to delete.
+    if (sent || sent.error().error != ErrorCode::kInvalidRequest || !page.rows.empty() ||
+        !kafka::is_kind_of_steps(page.kind))
+      co_await std::move(sent);
   };
-  co_await copied.facts.round(work_.source.client(), spot.at, kafka_client::offset_in(ends, spot.at),
+  co_await copied.facts.round(work_.source.client(), spot.at, kinds, kafka_client::offset_in(ends, spot.at),
                               pass_on);
 }
 

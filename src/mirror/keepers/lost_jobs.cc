@@ -48,7 +48,8 @@ Task<Offset> first_unfinished_in(Client& home, const TopicPartition& at, const s
                                        .topic = at.topic,
                                        .partition = at.partition,
                                        .from_offset = gap.from.value,
-                                       .first_offset = gap.from.value};
+                                       .first_offset = gap.from.value,
+                                       .knows_steps = true};
   while (request.from_offset < gap.to.value) {
     const auto page = co_await home.ask_leader(at, request, action, Wait(request.timeout_ms));
     if (!page.runs.empty()) co_return Offset(page.runs.front().first_offset);

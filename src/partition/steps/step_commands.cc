@@ -9,7 +9,8 @@ namespace {
 struct SaveStepsFields {
   static void fields(auto& io, Is<JobSteps> auto& self) { io.by(self, kontiki::write, kontiki::read); }
   static void fields(auto& io, Is<SaveSteps> auto& self) {
-    io(self.group, self.job, self.steps, self.awaited, self.failed, self.ended, self.wakes);
+    io(self.group, self.job, self.steps, self.awaited, self.failed, self.ended, self.wakes,
+       self.earlier_steps);
     io.require(!self.group.empty() && share::is_stored_offset(self.job));
   }
 };

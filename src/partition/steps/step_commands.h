@@ -6,6 +6,7 @@
 #include "model/ids.h"
 #include "model/job_step.h"
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct SaveSteps {
   std::vector<StepKey> ended = {};
   // The job stops waiting, although none of its waits has ended.
   bool wakes = false;
+  // The job had at least so many steps. If it has fewer, a recovery has left a hole in place of their entries.
+  std::uint16_t earlier_steps = 0;
   friend bool operator==(const SaveSteps&, const SaveSteps&) = default;
 };
 

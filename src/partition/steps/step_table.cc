@@ -107,6 +107,10 @@ std::optional<Index> StepTable::next_live_entry(Index from) const {
   });
 }
 
+Index StepTable::newest_entry() const {
+  return Index(entries_.empty() ? 0 : static_cast<std::uint64_t>(entries_.highest().value));
+}
+
 std::size_t StepTable::bytes() const {
   constexpr std::size_t kBlockBytes = 96;
   return static_cast<std::size_t>(places_) * sizeof(StepPlace) + blocks_.size() * kBlockBytes +
@@ -156,6 +160,9 @@ void StepTable::edit(Offset job, Edit change) {
 void StepTable::apply(const SaveSteps& save, Index entry) {
   group_ = save.group;
   edit(save.job, [&](Places& places) {
+    if (places.size() < save.earlier_steps)
+      for (const JobStep& step : lost_steps(save.earlier_steps - places.size(), places.size()))
+        put_step(places, step, entry);
     for (const JobStep& step : save.steps) put_step(places, step, entry);
     for (StepPlace& place : places) {
       if (!save.awaited.empty())

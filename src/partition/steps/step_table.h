@@ -53,6 +53,8 @@ class StepTable {
  public:
   // From this size on, the leader lets no further job begin with steps. That bounds the partition's snapshot.
   static constexpr std::size_t kBytesMax = 64u << 20;
+  // From this size on, it takes no steps from a backup or a mirror's source. A copy also has jobs that are finished there.
+  static constexpr std::size_t kCarriedBytesMax = kBytesMax * 3 / 2;
 
   bool is_empty() const { return blocks_.empty(); }
   const std::string& group() const { return group_; }
@@ -71,6 +73,8 @@ class StepTable {
   // How many of these entries of the log have a step of the table.
   std::int64_t live_entries_in(Index first, Index last) const;
   std::optional<Index> next_live_entry(Index from) const;
+  // The newest of those, or 0.
+  Index newest_entry() const;
   // This is an estimate of the memory.
   std::size_t bytes() const;
 

@@ -6,6 +6,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/mirrors/copy_place.h"
 #include "broker/intake/copied_batches.h"
+#include "metadata/levels.h"
 
 #include <memory>
 #include <optional>
@@ -59,6 +60,7 @@ class CopyRun : public std::enable_shared_from_this<CopyRun> {
     if (const auto& rules = host.queue_settings().rules) {
       place.queue = host.name().topic;
       place.has_batches = rules->has_batches || !state.batches().is_empty();
+      place.takes_steps = shard_.cluster().level() >= metadata::kLevelOfSteps;
     }
     return place;
   }

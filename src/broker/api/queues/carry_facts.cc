@@ -3,6 +3,7 @@
 #include "base/fnv.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/queue/job_facts.h"
+#include "broker/queue/steps/step_facts.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 
@@ -12,22 +13,32 @@
 namespace kontiki::broker {
 namespace {
 
+// The number in a row of steps stands for its text, so an unchanged page needs no read of the log.
 std::int64_t digest_of_facts(const kafka::FactPage& page) {
   std::vector<std::int64_t> all;
   for (const kafka::JobFact& row : page.rows) {
     all.push_back(row.first_offset);
     all.push_back(row.last_offset);
-    all.push_back(static_cast<std::int64_t>(fnv1a(row.text.bytes())));
+    if (page.kind != kafka::kStepFacts) all.push_back(static_cast<std::int64_t>(fnv1a(row.text.bytes())));
     all.insert(all.end(), row.numbers.begin(), row.numbers.end());
     if (row.moved_by != 0) all.push_back(row.moved_by);
   }
   return static_cast<std::int64_t>(fnv1a(std::as_bytes(std::span(all))) | 1U);
 }
 
-void answer_facts(ShardContext& at, LogId partition, kafka::ListFactsRequest request, std::int64_t,
-                  std::move_only_function<void(kafka::ListFactsResponse)> done) {
+kafka::ListFactsResponse with_read_steps(kafka::ErrorCode error, kafka::FactPage page) {
+  if (error != kafka::ErrorCode::kNone) return {error};
+  const std::int64_t digest = digest_of_facts(page);
+  for (kafka::JobFact& row : page.rows) row.numbers.clear();
+  return {error, std::move(page), digest};
+}
+
+void answer_facts(ShardContext& at, LogId partition, kafka::ListFactsRequest request,
+                  std::int64_t deadline_us, std::move_only_function<void(kafka::ListFactsResponse)> done) {
   with_confirmed_lead(
-      at, partition, [asked = std::move(request), answer = std::move(done)](PartitionHost* host) mutable {
+      at, partition,
+      [&at, partition, deadline_us, asked = std::move(request),
+       answer = std::move(done)](PartitionHost* host) mutable {
         if (host == nullptr) return answer({kafka::ErrorCode::kNotLeaderOrFollower});
         kafka::ListFactsResponse response{.page = {asked.kind, asked.from_offset, asked.end_offset}};
         if (!fill_facts(host->partition(), response.page)) return answer({kafka::ErrorCode::kInvalidRequest});
@@ -38,7 +49,11 @@ void answer_facts(ShardContext& at, LogId partition, kafka::ListFactsRequest req
           });
         response.digest = digest_of_facts(response.page);
         if (response.digest == asked.known_digest) response.page.rows.clear();
-        answer(std::move(response));
+        if (asked.kind != kafka::kStepFacts || response.page.rows.empty()) return answer(std::move(response));
+        read_step_facts(at, partition, std::move(response.page), deadline_us,
+                        [last = std::move(answer)](kafka::ErrorCode error, kafka::FactPage page) mutable {
+                          last(with_read_steps(error, std::move(page)));
+                        });
       });
 }
 

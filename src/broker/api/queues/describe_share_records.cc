@@ -8,6 +8,7 @@
 #include "broker/queue/job_counts.h"
 #include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
+#include "broker/queue/steps/step_facts.h"
 #include "broker/replicas/partition_host.h"
 #include "metadata/subscriptions.h"
 #include "share/open_offsets.h"
@@ -94,6 +95,7 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
   shown.gap_offsets = shown.end_offset - host.partition().messages_from(Offset(0));
   shown.blocked = counts.blocked;
   shown.is_copy = host.is_copy();
+  shown.steps_version = steps_version_of(host.partition());
   if (shows_keys) shown.blocking_key = Slice::copy_of(counts.blocking_key);
   // The count may have found damage, which ends the lead.
   if (host.share() == nullptr) return;

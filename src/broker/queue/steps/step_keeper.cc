@@ -64,6 +64,7 @@ void StepKeeper::run(Decision decision) {
 
 void StepKeeper::propose(partition::SaveSteps save, ShareCommitted done) {
   save.group = host_.name().topic;
+  save.earlier_steps = static_cast<std::uint16_t>(host_.partition().steps().places_of(save.job).size());
   std::list<Uncommitted>& commands = uncommitted_[save.job];
   const auto command =
       commands.insert(commands.end(), {keys_changed_by(save), growth_by(save.job, save.steps)});
