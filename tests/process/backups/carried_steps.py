@@ -150,7 +150,7 @@ class CarriedSteps(StepSites, GateTest):
                              [{"charge": "paid"}, {}])
 
     def assert_lost(self) -> None:
-        """The job never reaches a handler without its steps, until an operator asks for that."""
+        """The job reaches no handler without its step, until an operator has read its letter and sends it back."""
         def is_dead() -> bool:
             for job in self.take_ready("jobs"):
                 self.assertTrue(job["has_steps"] and "steps" not in job, job)
@@ -158,11 +158,9 @@ class CarriedSteps(StepSites, GateTest):
                                                 {"receipt": job["receipt"], "action": "read"}), 40907)
             return self.counts("jobs") == [0, 0, 0, 1]
         self.eventually("the job is dead", is_dead)
-        self.assertRegex(self.do("dlq show dlq.jobs"), "steps? .*lost")
+        self.assertRegex(self.do("dlq show dlq.jobs"), "lost 1 of the job's saved steps")
         self.do("dlq redrive dlq.jobs")
-        self.eventually("the job is dead again", is_dead)
-        self.do("dlq redrive dlq.jobs --from-start")
-        self.assertEqual(self.saved("jobs", *self.take("jobs", "job")), {})
+        self.assertEqual(self.saved("jobs", *self.take("jobs", "job")), {"ship": "sent"})
 
     def test_a_step_in_a_hole_of_the_log(self) -> None:
         broker = self.one_broker("--shards", "1")

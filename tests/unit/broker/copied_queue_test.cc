@@ -84,6 +84,78 @@ TEST_F(CopiedQueueTest, AnOutcomeIsUnknownUntilItArrives) {
   EXPECT_EQ(list("outcomes").rows, (std::vector<kafka::JobFact>{{1, 1, {3, 5}}})) << "job 2 runs again";
 }
 
+kafka::JobFact row_with_steps(std::int64_t job, const JobSteps& steps) {
+  return {job, job, {}, encode_steps(steps)};
+}
+
+TEST_F(CopiedQueueTest, APageOfStepsDeletesNoneAndARepeatWritesNothing) {
+  make();
+  copy(3);
+  finish_all_but({{1, 2}});
+  const JobStep paid{.name = "charge", .value = Slice::copy_of("7"), .at_ms = 5};
+  JobStep cursor{.kind = StepKind::kCursor, .value = Slice::copy_of("1")};
+  JobStep nap{.kind = StepKind::kSleep, .state = StepState::kOpen, .name = "nap", .ends_ms = 9};
+  const kafka::FactPage first{
+      "steps", 0, 3, {row_with_steps(0, {paid}), row_with_steps(1, {paid, cursor, nap}), row_with_steps(2, lost_steps(2))}};
+  EXPECT_EQ(set(first), ErrorCode::kNone);
+  const Index applied = host().partition().applied();
+  EXPECT_EQ(set(first), ErrorCode::kNone);
+  EXPECT_EQ(set({"steps", 0, 3}), ErrorCode::kNone);
+  EXPECT_EQ(set({"steps", 0, 3, {{1, 1, {}, Slice::copy_of("no steps")}}}), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(host().partition().applied(), applied);
+  EXPECT_EQ(list("steps").rows, (std::vector{first.rows[1], first.rows[2]})) << "job 0 is finished";
+
+  const auto known = ask(kafka::ListFactsRequest{"t", 0, "steps", 0, 3}).digest;
+  EXPECT_TRUE(ask(kafka::ListFactsRequest{"t", 0, "steps", 0, 3, known}).page.rows.empty());
+  cursor.value = Slice::copy_of("2");
+  nap.state = StepState::kDone;
+  EXPECT_EQ(set({"steps", 0, 3, {row_with_steps(1, {cursor, nap})}}), ErrorCode::kNone);
+  EXPECT_EQ(ask(kafka::ListFactsRequest{"t", 0, "steps", 0, 3, known}).page.rows.at(0),
+            row_with_steps(1, {paid, cursor, nap}));
+
+  kafka::ListUnfinishedRequest listing{.group_id = "t", .topic = "t", .first_offset = 0};
+  EXPECT_EQ(ask(listing).error_code, ErrorCode::kUnsupportedVersion) << "an older client would lose the steps";
+  listing.knows_steps = true;
+  EXPECT_EQ(ask(listing).error_code, ErrorCode::kNone);
+}
+
+// A forced promotion may come before the facts.
+TEST_F(CopiedQueueTest, ARedrivenJobBringsItsStepsAlong) {
+  make();
+  const JobSteps steps{{.name = "charge", .value = Slice::copy_of("7")}};
+  NewRecord job(now_ms(), std::nullopt, as_bytes("job"));
+  job.add({kRedriveStepsHeader, encode_steps(steps).bytes()});
+  for (const ProducerStamp& producer : {ProducerStamp(), partition::move_stamp(LogId(5), 1)}) {
+    Slice batch = batch_from({&job, 1}, producer);
+    stamp(batch.writable(), Offset(end()), 50);
+    auto part = source::fetched(0, {batch});
+    part.topic_id = id;
+    ASSERT_EQ(ask(kafka::CopyRecordsRequest{{part}}).partitions.at(0).error_code, ErrorCode::kNone);
+  }
+  EXPECT_EQ(list("steps").rows, std::vector{row_with_steps(1, steps)}) << "a client has written job 0";
+}
+
+TEST_F(CopiedQueueTest, APageOfChildrenReplacesItsRange) {
+  make();
+  copy(3);
+  const auto child = [](std::int64_t job) {
+    const CallHeader header{.call = Uuid::parse("AAAAAAAAAAAAAAAAAAAABw").value(),
+                            .number = static_cast<std::uint16_t>(job),
+                            .origin = {{"parents", 0}}};
+    return kafka::JobFact{job, job, {}, encode_call_header(header)};
+  };
+  const kafka::FactPage page{"children", 0, 3, {child(0), child(1), child(2)}};
+  EXPECT_EQ(set(page), ErrorCode::kNone);
+  EXPECT_EQ(list("children"), page);
+  finish_all_but({{1, 2}});
+  const Index applied = host().partition().applied();
+  EXPECT_EQ(set(page), ErrorCode::kNone);
+  EXPECT_EQ(set({"children", 0, 3, {{1, 1, {}, Slice::copy_of("no header")}}}), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(host().partition().applied(), applied);
+  EXPECT_EQ(set({"children", 0, 3, {child(2)}}), ErrorCode::kNone);
+  EXPECT_EQ(list("children").rows, std::vector{child(2)});
+}
+
 TEST_F(CopiedQueueTest, FactsComeBackAndARepeatOrABadPageWritesNothing) {
   make();
   copy(3);

@@ -59,7 +59,6 @@ TEST_F(KeptStepsTest, ARedriveRepeatsOnlyTheWaitThatTheVerdictNames) {
   job = take();
   EXPECT_TRUE(job.has_steps);
   EXPECT_THAT(read(job), ElementsAre("charge=7", "handled=timed out"));
-  EXPECT_THAT(moved("t").back(), Not(HasSubstr("steps")));
 }
 
 TEST_F(KeptStepsTest, ARedriveFromTheStartDropsThem) {

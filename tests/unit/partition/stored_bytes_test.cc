@@ -16,7 +16,7 @@ share::Change change_with_taker() {
 
 SaveSteps steps_of_job() {
   const JobStep step{StepKind::kSignal, StepState::kOpen, "go", Slice::copy_of("v"), 4, 5, true};
-  return {"g", Offset(9), {step}, {step.key()}, {6}, {7}, true};
+  return {"g", Offset(9), {step}, {step.key()}, {6}, {7}, true, 2};
 }
 
 // No two fields of a command have the same value, so that a change of their order shows.
