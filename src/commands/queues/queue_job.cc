@@ -215,7 +215,7 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
                                parent->partition, parent->offset, parent->index, parent->step));
   if (facts.key) line("key", kafka_client::text_or_hex(facts.key->text()));
   for (const auto& header : facts.headers)
-    if (header.name.text() != kLetterHistoryHeader && header.name.text() != kLetterStepsHeader &&
+    if (header.name.text() != kLetterHistoryHeader && !is_steps_header(header.name.text()) &&
         header.name.text() != kafka_client::kParentHeader &&
         (facts.trace.empty() || header.name.text() != kafka::kLetterOutputHeader))
       line("header", fmt::format("{}={}", kafka_client::text_or_hex(header.name.text()),

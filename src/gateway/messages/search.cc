@@ -280,7 +280,7 @@ std::size_t shown_bytes(records::RecordView record, bool is_whole) {
 
 json::object shown_message(records::RecordView record, bool is_whole) {
   const std::size_t bytes = size_of(record);
-  const auto is_steps = [](const auto& header) { return header.first == kLetterStepsHeader; };
+  const auto is_steps = [](const auto& header) { return is_steps_header(header.first); };
   const bool lacks_steps = !is_whole && std::erase_if(record.headers, is_steps) > 0;
   const bool is_key_cut = !is_whole && cut_short(record.key);
   const bool is_value_cut = !is_whole && cut_short(record.value);

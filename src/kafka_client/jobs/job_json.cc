@@ -122,7 +122,7 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
                              text_of_field(facts.value),
                              {}};
   for (const auto& header : facts.headers)
-    if (header.name.text() != kLetterStepsHeader)
+    if (!is_steps_header(header.name.text()))
       record.headers.emplace_back(header.name.text(), text_of_field(header.value));
   json::object shown = records::to_json(record);
   shown["size_bytes"] = facts.size_bytes;

@@ -148,7 +148,7 @@ std::vector<Job> Taken::unpack_next(std::size_t memory_bytes) {
     for (records::RecordView& record : fetched->records) {
       const auto held = part.open.extract(record.offset);
       if (held.empty()) continue;  // a producer has written the offset twice
-      std::erase_if(record.headers, [](const auto& header) { return header.first == kLetterStepsHeader; });
+      std::erase_if(record.headers, [](const auto& header) { return is_steps_header(header.first); });
       jobs.push_back({std::move(record), receipt_of(part, held.key(), held.mapped()), memory});
       jobs.back().has_steps =
           part.with_steps != nullptr && std::ranges::binary_search(*part.with_steps, held.key());

@@ -96,7 +96,10 @@ TEST_F(CopiedQueueTest, APageOfStepsDeletesNoneAndARepeatWritesNothing) {
   JobStep cursor{.kind = StepKind::kCursor, .value = Slice::copy_of("1")};
   JobStep nap{.kind = StepKind::kSleep, .state = StepState::kOpen, .name = "nap", .ends_ms = 9};
   const kafka::FactPage first{
-      "steps", 0, 3, {row_with_steps(0, {paid}), row_with_steps(1, {paid, cursor, nap}), row_with_steps(2, lost_steps(2))}};
+      "steps",
+      0,
+      3,
+      {row_with_steps(0, {paid}), row_with_steps(1, {paid, cursor, nap}), row_with_steps(2, lost_steps(2))}};
   EXPECT_EQ(set(first), ErrorCode::kNone);
   const Index applied = host().partition().applied();
   EXPECT_EQ(set(first), ErrorCode::kNone);
@@ -114,7 +117,8 @@ TEST_F(CopiedQueueTest, APageOfStepsDeletesNoneAndARepeatWritesNothing) {
             row_with_steps(1, {paid, cursor, nap}));
 
   kafka::ListUnfinishedRequest listing{.group_id = "t", .topic = "t", .first_offset = 0};
-  EXPECT_EQ(ask(listing).error_code, ErrorCode::kUnsupportedVersion) << "an older client would lose the steps";
+  EXPECT_EQ(ask(listing).error_code, ErrorCode::kUnsupportedVersion)
+      << "an older client would lose the steps";
   listing.knows_steps = true;
   EXPECT_EQ(ask(listing).error_code, ErrorCode::kNone);
 }
