@@ -7,8 +7,9 @@ import itertools
 import unittest
 from collections.abc import Callable
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS, Broker, wait_until
 from _step_sites import Job, StepSites
+from _stepped_clock import MINUTE, SteppedClock
 
 ADDED, CALLED, WAITS, HAS_ONE_RESULT, HAS_BOTH_RESULTS, ACCEPTED = STAGES = range(6)
 # The values are the stages at the first cut and at the second.
@@ -130,9 +131,22 @@ class CutPipelines(StepSites):
         self.go_to(target)
         self.assert_every_parent_ends()
 
+    @staticmethod
+    def start(brokers: list[Broker]) -> None:
+        for broker in brokers:
+            broker.start()
+        for broker in brokers:
+            broker.wait_ready(HANG_SECONDS)
+
     def test_a_recovery(self) -> None:
         """Brokers 3 and 4 stop one after the other, and the cluster goes on from their folders."""
-        brokers = self.cluster(1, 2, 3, 4, options=("--shards", "1", "--offsets.topic.num.partitions", "1"))
+        clock = SteppedClock(self.folder)
+        brokers = self.make_brokers(1, 2, 3, 4, options=("--shards", "1", "--offsets.topic.num.partitions", "1",
+                                                         "--heal-after", "0"))
+        for broker in brokers:
+            clock.govern(broker)
+        self.start(brokers)
+        self.wait_for_brokers(brokers, len(brokers))
         self.go_to(*brokers)
         self.create()
         survivors = brokers[2:]
@@ -150,10 +164,9 @@ class CutPipelines(StepSites):
         for broker in brokers[:2]:
             broker.kill()
         self.kontiki("recover", *(word for one in survivors for word in ("--data", str(one.data))), "--abandon", "--yes")
-        for broker in survivors:
-            broker.start()
-        for broker in survivors:
-            broker.wait_ready(HANG_SECONDS)
+        self.start(survivors)
+        # A queue remembers a reported child for two minutes, and drops a parent's second add of it meanwhile.
+        clock.step(*[2 * MINUTE] * 3)
         self.go_to(*survivors)
         self.assert_every_parent_ends()
 

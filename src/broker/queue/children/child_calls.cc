@@ -40,9 +40,10 @@ std::optional<LogId> log_of_queue(const metadata::Cluster& cluster, const QueueP
   return queue->partitions[static_cast<std::size_t>(place.partition)].log_id;
 }
 
+// A restore loads calls, steps and rows one after the other, into a topic that is no queue yet.
 bool tends_child_jobs(const PartitionHost& host) {
   const metadata::Topic* topic = host.shard().cluster().topic(host.name().topic);
-  return topic != nullptr && !host.is_copy() &&
+  return topic != nullptr && host.queue_settings().rules && !host.is_copy() &&
          metadata::topic_config_value(topic->configs, metadata::kQueueRestoring) != "true";
 }
 
