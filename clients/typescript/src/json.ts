@@ -5,6 +5,8 @@ import { types } from "node:util";
 const DIGITS_BELOW = 1e21;
 // A deeper value may have a cycle, which JSON.stringify reports.
 const QUICK_DEPTH_MAX = 64;
+// V8 skips through a text for this pattern, but tries each character for `\d{16}`.
+const MANY_DIGITS = new RegExp("\\d".repeat(16));
 const LONG_INTEGER = /(?:^|[[,:\s-])\d{16,}(?![\d.eE])/;
 
 /** Returns undefined unless the text is a JSON object. */
@@ -22,7 +24,7 @@ export function parseObject(
 
 /** Gives a bigint for each integer that a number would round, and calls `onBigint` with it. */
 export function parseExactly(text: string, onBigint?: (integer: bigint) => void): unknown {
-    if (!LONG_INTEGER.test(text)) return JSON.parse(text);
+    if (!MANY_DIGITS.test(text) || !LONG_INTEGER.test(text)) return JSON.parse(text);
     return JSON.parse(text, (_, value: unknown, { source = "" }: { source?: string } = {}) => {
         if (!/^-?\d{16,}$/.test(source) || String(value) === source) return value;
         onBigint?.(BigInt(source));
