@@ -43,7 +43,9 @@ def large_results_fit_a_proxy_or_are_left_out(scene):
     worker = scene.worker([proxy.url], concurrency=12)
     assert all(queue.wait(one) == large for one in added)
     assert max(len(request.body) for request in proxy.requests) < 1 << 20
-    proxy.fate = lambda path: 413 if "/next" in path else None
+    scene.counts()
+    fates = iter([413])
+    proxy.fate = lambda path: next(fates, None) if "/next" in path or "/accept" in path else None
     scene.test.assertRaisesRegex(kontiki.KontikiError, "413", queue.wait, queue.add("answer", large))
     same(len(worker.started()), 13)
 
