@@ -11,14 +11,27 @@ from framework_python import framework_python
 
 
 class Traces(ProjectTest):
-    def test_a_trace_crosses_both_languages(self):
+    def spans_of(self, stem):
         for queue in ("python", "node"):
             self.http.post("/api/queues", {"name": queue, "backoff_ms": 0, "backoff_max_ms": 0})
         [wheel] = Path(self.folder).glob("*.whl")
-        programs = (Program(self, framework_python(), "traced.py", self.url, env={**os.environ, "PYTHONPATH": wheel}),
-                    Program(self, "node", "traced.mjs", self.url))
+        programs = (Program(self, framework_python(), f"{stem}.py", self.url, env={**os.environ, "PYTHONPATH": wheel}),
+                    Program(self, "node", f"{stem}.mjs", self.url))
         spans = [json.loads(line) for program in programs for line in program.ends().said()]
         self.assertEqual(len({span["trace"] for span in spans}), 1)
+        return spans
+
+    def test_the_trace_of_a_parent_has_its_steps_and_descendants(self):
+        spans = self.spans_of("traced_steps")
+        names = {span["id"]: span["name"] for span in spans}
+        self.assertEqual({span["status"] for span in spans}, {"UNSET"})
+        self.assertCountEqual([(names.get(one.get("parent")), one["name"]) for one in spans], [
+            (None, "send python"), *[("send python", "process python")] * 3, ("process python", "step load"),
+            ("process python", "send node"), *[("send node", "process node")] * 2, ("process node", "step convert"),
+            ("process node", "send python")])
+
+    def test_a_trace_crosses_both_languages(self):
+        spans = self.spans_of("traced")
         names = {span["id"]: span["name"] for span in spans}
         tree = [(names.get(one.get("parent")), one["name"], one["kind"], one["status"]) for one in spans]
         self.assertCountEqual(tree, [

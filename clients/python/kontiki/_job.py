@@ -181,9 +181,7 @@ def rejects(error: BaseException | None) -> bool:
 
 
 def failed_step_of(error: BaseException) -> dict[str, str] | None:
-    """Names the step that a redrive repeats. A Reject in the block that has caught the step's error needs no `from`."""
-    if isinstance(error, Reject) and not error.__suppress_context__ and error.__context__ is not None:
-        error = error.__context__
+    """Names the step that a redrive repeats."""
     return next(filter(None, map(step_of, with_causes(error))), None)
 
 

@@ -9,7 +9,8 @@ def child(instruction, queue="other", **options):
 
 def a_call_wakes_its_parent_once_with_the_results_in_order(stage):
     held = stage.new_id()
-    children = [child(["wait_for", "go"], id=held), child(["value", 1], "main", priority="high"), child(["value", None])]
+    children = [child(["wait_for", "go"], id=held), child(["value", 1], "main", priority="high"),
+                child(["value", None])]
     job = stage.run(["note", "top"], ["call_many", "parts", children], ["call_many", "none", []])
     stage.shown(job, state="waiting", why="children")
     until("two children have ended", lambda: stage.shown(job)["steps"][0]["accepted"] == 2)

@@ -21,6 +21,11 @@ FLOW_PROGRAMS = {"python-flows": (sys.executable, HERE / "flow_application.py"),
                  "typescript-flows": ("node", HERE / "flow_application.mjs")}
 PYTHON_WAYS = {f"python-{way}": (*LANGUAGES["python"], way) for way in ("coroutines", "children")}
 PROGRAMS |= FLOW_PROGRAMS | PYTHON_WAYS
+STEP_PROGRAMS = {f"steps-{way}": (sys.executable, HERE / "step_application.py", way)
+                 for way in ("threads", "asyncio", "processes", "fake", "fake-asyncio")}
+STEP_PROGRAMS |= {"steps-typescript": ("node", HERE / "step_application.mjs", "worker"),
+                  "steps-typescript-fake": ("node", HERE / "step_application.mjs", "fake")}
+PROGRAMS |= STEP_PROGRAMS
 LONG_LOCK_MS = 300_000
 SHORT_LOCK_MS = 6000
 

@@ -1,6 +1,8 @@
 """One way of running steps, with its queues and its worker. The situations of steps.py and pipelines.py play on it."""
 import itertools
+import json
 import os
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 from .scene import LONG_LOCK_MS, Application, Scene, has, same, until
@@ -17,6 +19,23 @@ def step(name, value=None):
 def flaky(name, value=None, failure="fail"):
     """A step that fails until the gate "mended" is open."""
     return ["step", name, ["either", "mended", ["value", value], [failure]]]
+
+
+class Player(Application):
+    """It reads each line of the output only once."""
+
+    def __init__(self, scene, plan):
+        super().__init__(scene, plan)
+        self._read, self._events = 0, defaultdict(list)
+
+    def events(self, event, **fields):
+        with self.output.open("rb") as output:
+            output.seek(self._read)
+            lines = output.read().split(b"\n")[:-1]
+        for line in lines:
+            self._read += len(line) + 1
+            self._events[(found := json.loads(line))["event"]].append(found)
+        return [one for one in self._events[event] if fields.items() <= one.items()]
 
 
 class Stage(Scene):
@@ -46,7 +65,7 @@ class Stage(Scene):
 
     def serve(self, *queues, urls=None, **options):
         plan = {"urls": urls or self.urls, "client": {"prefix": self.prefix}, "queues": queues, "worker": options}
-        self.apps.append(Application(self, plan))
+        self.apps.append(Player(self, plan))
         return self.apps[-1]
 
     def reset(self):

@@ -157,7 +157,8 @@ def a_signal_after_the_timeout_is_refused(stage):
 
 
 def a_redrive_repeats_an_uncaught_timeout(stage):
-    for wait, text in (["wait_for", "approval", DAY], "WaitTimeout"), (["wrap", ["wait_for", "approval", DAY]], "wrapped"):
+    plain = ["wait_for", "approval", DAY]
+    for wait, text in (plain, "WaitTimeout"), (["wrap", plain], "wrapped"):
         stage.reset()
         job = stage.run(step("ask"), wait)
         stage.time_out(job)
@@ -279,11 +280,11 @@ def lost_answers_and_refusals_repeat_no_step(stage):
     same(worker.events("error", id=job[1]), [])
 
 
-def a_wait_that_the_broker_refuses_rejects_the_job(stage):
-    queue = stage.declare()
-    stage.http.must("PATCH", f"/api/topics/{stage.prefix}{queue}", {"configs": {"retention.unfinished.ms": "3600000"}})
-    stage.serve(queue)
-    same(stage.dies(stage.run(["sleep", "nap", DAY], queue=queue), "retention")["delivery_count"], 1)
+def a_wait_that_is_refused_rejects_the_job(stage):
+    queue, proxy = stage.declare(), stage.proxy()
+    proxy.fate = lambda path: 413 if "/steps" in path else None
+    stage.serve(queue, urls=[proxy.url])
+    same(stage.dies(stage.run(["sleep", "nap", DAY], queue=queue), "413")["delivery_count"], 1)
 
 
 EVERYWHERE = (
@@ -300,5 +301,5 @@ WITH_BROKERS = (
     a_waiting_job_keeps_its_key_and_its_ttl_runs_on, the_first_call_fixes_the_end_of_a_wait,
     waits_end_by_the_clock_and_each_delivery_has_its_own_timeout, each_waking_costs_a_delivery_of_the_rate,
     a_stop_gives_the_job_back_at_its_next_step, only_the_holder_of_the_lock_saves,
-    lost_answers_and_refusals_repeat_no_step, a_wait_that_the_broker_refuses_rejects_the_job,
+    lost_answers_and_refusals_repeat_no_step, a_wait_that_is_refused_rejects_the_job,
 )
