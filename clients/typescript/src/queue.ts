@@ -27,14 +27,13 @@ import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
 import { deleteSchedule, listSchedules, putSchedule, type ScheduleInfo, type ScheduleOptions } from "./schedules.js";
-import { listChildren, signalRequest } from "./steps/shown.js";
-import type { Child, ChildArguments, ChildInfo, ChildOptions } from "./steps/types.js";
+import { QueueOfSteps } from "./steps/queue-of-steps.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 import type { Watcher } from "./watcher.js";
 
 /** A queue, from `Client.queue`. Every call can fail with a `KontikiError`, with status 404 if the queue is missing. */
-export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
+export class Queue<Jobs extends JobTypes<Jobs> = Untyped> extends QueueOfSteps<Jobs> {
     readonly name: string;
     readonly #transport: Caller;
     readonly #adder: GuardedAdder;
@@ -54,13 +53,14 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         name: string,
         watcher?: Watcher,
     ) {
+        super({ caller: transport, topic: transport.prefix + name });
         this.name = checkQueueName(name);
         this.#transport = transport;
         this.#adder = new GuardedAdder(adder, name, (batch) => this.batch(batch));
         this.#hooks = hooks.filter((hook) => hook.aroundAdd !== undefined);
         this.#waitLimit = waitLimit;
         this.#watcher = watcher;
-        this.#topic = transport.prefix + name;
+        this.#topic = this.route.topic;
         this.#path = `/api/queues/${this.#topic}`;
     }
 
@@ -103,39 +103,6 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         const added = await this.#addWithHooks(jobs, "addWhole");
         if (jobs.at(-1)?.options.when !== "failed") return { name, batches, jobs: added, onFailure: null };
         return { name, batches, jobs: added.slice(0, -1), onFailure: added.at(-1)! };
-    }
-
-    /** Gives a child for `Job.callMany`, with the type of its result. It stores nothing. */
-    child<Name extends NameOf<Jobs>>(
-        name: Name,
-        ...rest: ChildArguments<Jobs, Name, ChildOptions>
-    ): Child<ResultOf<Jobs, Name>>;
-    child(name: string, data?: unknown, options: ChildOptions = {}): Child {
-        return { ...options, queue: this, name, data };
-    }
-
-    /**
-     * Stores the value for the job's `waitFor(name)`, also before the job waits. The same value again is no error.
-     *
-     * @throws {KontikiError} With status 404, the job is unknown. With 409, it has ended, its wait has timed out, or the
-     * signal has another value already.
-     */
-    async signal(job: Place | string, name: string, value?: unknown): Promise<void> {
-        await this.#transport.call(signalRequest(this.#topic, job, name, value));
-    }
-
-    /** Lists the children of an unfinished job's call, and reads further pages on demand. */
-    children(
-        job: Place | string,
-        step: string,
-        filter: { state?: ChildInfo["state"] } = {},
-    ): AsyncGenerator<ChildInfo> {
-        return listChildren(this.#transport, this.#topic, [job, step], filter);
-    }
-
-    /** @internal */
-    get route(): { caller: Caller; topic: string } {
-        return { caller: this.#transport, topic: this.#topic };
     }
 
     /** Counts the members of a batch. Gives `null` for an unknown or forgotten one. */

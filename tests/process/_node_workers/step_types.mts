@@ -18,10 +18,17 @@ export const count: number = await job.call("count", scans, "count");
 export const named: number = await job.call<number>("count", "scans", "count");
 export const untyped: number = await job.call<number>("count", client.queue("scans"), "count");
 export const unknown: unknown = await job.call("count", client.queue("scans"), "any", 1);
-export const pair: [string[], number] = await job.callMany("both", [scans.child("read", { url: "a" }), scans.child("count")]);
-export const many: string[][] = await job.callMany("all", pages.map((url) => scans.child("read", { url })));
+export const pair: [string[], number] = await job.callMany("both", [
+    scans.child("read", { url: "a" }),
+    scans.child("count"),
+]);
+export const many: string[][] = await job.callMany(
+    "all",
+    pages.map((url) => scans.child("read", { url })),
+);
 export const plain: string[] = await job.callMany<string>("tags", [{ queue: "models", name: "classify", data: 1 }]);
-export const causes = (error: unknown) => error instanceof ChildFailed && error.failed.map(({ cause }) => cause === "tries");
+export const causes = (error: unknown) =>
+    error instanceof ChildFailed && error.failed.map(({ cause }) => cause === "tries");
 await scans.signal("id", "approval", { by: "ada" });
 await scans.redrive({ fromStart: true });
 new Worker<Jobs>(client, "scans").handle("count", ({ step }) => step("count", () => 1));

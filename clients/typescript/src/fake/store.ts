@@ -7,39 +7,10 @@ import type { Added, PackedJob } from "../new-job.js";
 import type { Wait } from "../steps/types.js";
 import { PRIORITIES, type JobInfo, type JobTry, type Priority, type QueueInfo } from "../types.js";
 import { Batches, isStepOf, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
-import { isPending, ttlLeftMs, type Entry, type RecordedJob, type SentJob } from "./entry.js";
+import { isPending, noteTry, ttlLeftMs, UNTOUCHED, type Entry, type RecordedJob, type SentJob } from "./entry.js";
 import { mistakeIn } from "./refusals.js";
 import { Rules } from "./rules.js";
 import { FakeSteps } from "./steps.js";
-
-const UNTOUCHED = {
-    partition: 0,
-    state: "ready",
-    outcome: null,
-    why: null,
-    age_ms: 0,
-    due_ms: null,
-    delivery_count: 0,
-    last_error: null,
-    worker: null,
-    lock_ends_ms: null,
-    started_ms: null,
-    run_ms: null,
-    history_incomplete: false,
-    letter: null,
-    progress: null,
-    result: null,
-    result_error: null,
-    steps: null,
-    parent: null,
-} as const;
-
-function noteTry(info: JobInfo, outcome: JobTry["outcome"]): void {
-    const started_ms = (info.started_ms ??= Date.now());
-    const ended_ms = outcome === "running" ? null : Math.max(Date.now(), started_ms);
-    info.run_ms = ended_ms === null ? null : ended_ms - started_ms;
-    info.history = [{ attempt: 1, worker: null, started_ms, ended_ms, outcome, error: info.last_error }];
-}
 
 /** The jobs of a FakeClient. It stands in for the Adder. Offsets count over all queues. */
 export class Store {

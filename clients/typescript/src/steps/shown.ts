@@ -45,7 +45,8 @@ export function decodedSteps(steps: StepInfo[] | null | undefined): StepInfo[] |
 }
 
 function naming(job: Place | string): Record<string, string | number> {
-    if (typeof job === "object" && Number.isInteger(job?.offset))
+    if (typeof job === "object" && Number.isInteger(job?.offset)) {
         return { partition: job.partition, offset: job.offset };
+    }
     return { id: checkText("The id of a job", job as string) };
 }
