@@ -224,6 +224,64 @@ TEST_F(JobsTest, ATakeThatWaitsGetsItsJobInTheJobsOwnCommit) {
   EXPECT_EQ(take().at(0).delivery_count, 2) << "the lock has lasted as long as the take said";
 }
 
+TEST_F(JobsTest, ATakeWithoutSlotsAnswersAtOnceIfTheNextJobNeedsOne) {
+  produce(3);
+  say(Kind::kRelease, take(), 0);
+  auto request = take_of(0);
+  request.prefetch = 5;
+  request.max_wait_ms = 20'000;
+  const auto expect_no_jobs = [&] {
+    const std::int64_t before_us = world.sim().now_us();
+    const auto answer = world.client(leader()).call(request, 0);
+    EXPECT_LT(world.sim().now_us() - before_us, kSecond);
+    EXPECT_THAT(answer.partitions, testing::IsEmpty());
+    EXPECT_TRUE(answer.needs_slot);
+    EXPECT_FALSE(answer.has_jobs) << "its client would ask again";
+  };
+  expect_no_jobs();
+  EXPECT_EQ(take().at(0).delivery_count, 2);
+  EXPECT_TRUE(taken.allows_prefetch);
+  set("share.delivery.count.limit", "2");
+  expect_no_jobs();
+  set("share.delivery.count.limit", "3");
+  EXPECT_THAT(world.client(leader()).call(request, 0).partitions.at(0).acquired_records,
+              testing::ElementsAre(kafka::ShareFetchResponse::AcquiredRecords{1, 2, 1}));
+  for (const std::int32_t prefetch : {0, -1}) {
+    request.prefetch = prefetch;
+    EXPECT_EQ(world.client(leader()).call(request, 0).error_code, kafka::ErrorCode::kInvalidRequest);
+  }
+}
+
+TEST_F(JobsTest, ATakeThatWaitsGetsTheLockTimeOfTheMoment) {
+  auto request = take_of();
+  request.max_wait_ms = 20'000;
+  TestClient client = world.client(leader());
+  const std::int32_t asked = client.send(request, 0);
+  run(1);
+  set("share.record.lock.duration.ms", "50000");
+  produce(1);
+  EXPECT_EQ(client.receive<kafka::TakeJobsRequest>(asked, 0).lock_ms, 50'000);
+  run(40);
+  EXPECT_THAT(take(), testing::IsEmpty());
+}
+
+TEST_F(JobsTest, ATakeWhoseClientHasLeftLocksNoLaterJob) {
+  for (int round = 0; round < 4; ++round) {  // the connections lie on all shards
+    auto request = take_of();
+    request.max_wait_ms = 20'000;
+    TestClient client = world.client(leader());
+    client.send(request, 0);
+    run(1);
+    client.close();
+    run(1);
+    const Index before = host().replica()->core().last_index();
+    host().produce(batch_of({"x"}), INT64_MAX, [](const ProduceResult&) {});
+    run(1);
+    EXPECT_EQ(host().replica()->core().last_index(), before + 1) << round;
+    say(Kind::kAccept, take());
+  }
+}
+
 TEST_F(JobsTest, ATakeWhoseClientHasLeftWhileItWaitedCostsNoTry) {
   for (int round = 0; round < 4; ++round) {  // the connections lie on all shards
     auto request = take_of();

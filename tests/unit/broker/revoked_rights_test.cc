@@ -105,6 +105,22 @@ TEST_F(RevokedRightsTest, AFetchThatWaitsGetsNothingThatComesAfterTheRule) {
               testing::IsEmpty());
 }
 
+TEST_F(RevokedRightsTest, ATakeThatWaitsLocksNothingThatComesAfterTheRule) {
+  TestClient alice = world.client(0);
+  enter(alice, "alice");
+  const Uuid id = world.broker(0).shard(0).cluster().topic("t")->id;
+  kafka::TakeJobsRequest take{
+      .group_id = "g", .topic_id = id, .partitions = {0}, .member_id = "m", .max_wait_ms = 20'000};
+  const auto waiting = alice.send(take, 0);
+  world.sim().run_for(kSecond);
+  change(metadata::ChangeAcls{{}, {read(metadata::AclResource::kGroup, "g")}});
+  produce();
+  EXPECT_THAT(alice.receive<kafka::TakeJobsRequest>(waiting, 0).partitions, testing::IsEmpty());
+  EXPECT_EQ(alice.call(take, 0).error_code, ErrorCode::kGroupAuthorizationFailed);
+  take.member_id = "other";
+  EXPECT_EQ(admin.call(take, 0).partitions.at(0).acquired_records.at(0).delivery_count, 1);
+}
+
 TEST_F(RevokedRightsTest, DeletingAUserClosesItsConnectionsAndANewPasswordDoesNot) {
   TestClient alice = world.client(0);
   enter(alice, "alice");

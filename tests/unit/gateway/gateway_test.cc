@@ -104,7 +104,7 @@ TEST_F(GatewayTest, ARoundOfPutTakeAndAcceptCostsTwoCommitsAtAnyBroker) {
       EXPECT_TRUE(world_.run_until(is_done, sim::kSecond));
     };
     const auto taking = begin(jobs + "take?wait=1s");
-    world_.run_for(sim::kSecond / 50);
+    world_.run_for(sim::kSecond / 5);
     const auto putting = begin("POST /topics/" + queue, R"({"records":[{"value":"job"}]})");
     count_commits_of(*taking);
     const std::string receipt(
