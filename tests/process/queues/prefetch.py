@@ -90,7 +90,7 @@ class Prefetch(JobCalls, CommandTest):
     def test_a_pause_a_purge_and_the_cancelling_of_a_locked_job_outwait_held_jobs(self) -> None:
         self.fill("jobs", "", "abcd")
         self.ask_for("max=1&prefetch=3")
-        for path, body in (("jobs/cancel", {"offsets": [1]}), ("pause", None), ("purge", None)):
+        for path, body in (("jobs/cancel", {"jobs": [{"partition": 0, "offset": 1}]}), ("pause", {}), ("purge", {})):
             began = time.monotonic()
             self.http.post(f"/api/queues/jobs/{path}", body)
             self.assertGreaterEqual(time.monotonic() - began, HELD_SECONDS, path)
