@@ -1,6 +1,9 @@
 #include "base/utf8.h"
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 
 namespace kontiki {
 namespace {
@@ -33,14 +36,23 @@ std::size_t sequence_bytes(std::string_view text) {
   return 0;
 }
 
+std::string_view behind_ascii(std::string_view text) {
+  constexpr std::uint64_t kHighBits = 0x8080'8080'8080'8080;
+  for (std::array<std::uint64_t, 4> words{}; text.size() >= sizeof(words); text.remove_prefix(sizeof(words))) {
+    std::memcpy(words.data(), text.data(), sizeof(words));
+    if (((words[0] | words[1] | words[2] | words[3]) & kHighBits) != 0) break;
+  }
+  while (!text.empty() && static_cast<unsigned char>(text.front()) < 0x80) text.remove_prefix(1);
+  return text;
+}
+
 }  // namespace
 
 bool is_utf8(std::string_view text) {
-  while (!text.empty() && static_cast<unsigned char>(text.front()) < 0x80) text.remove_prefix(1);
   while (!text.empty()) {
     const std::size_t n = sequence_bytes(text);
     if (n == 0) return false;
-    text.remove_prefix(n);
+    text = n == 1 ? behind_ascii(text) : text.substr(n);
   }
   return true;
 }

@@ -1,10 +1,10 @@
 #include "gateway/messages/job_json.h"
 
 #include "base/utf8.h"
+#include "gateway/calls/json_text.h"
 #include "kafka_client/jobs/job_batch_fields.h"
 #include "sasl/crypto.h"
 
-#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -41,7 +41,7 @@ void append_bytes_field(std::string& text, std::string_view name,
   else if (is_plain_ascii(*bytes))
     text.append("\":\"").append(*bytes).append(1, '"');
   else if (is_utf8(*bytes))
-    text.append("\":").append(boost::json::serialize(boost::json::string_view(*bytes)));
+    append_json_string(text.append("\":"), *bytes);
   else
     text.append("_base64\":\"").append(sasl::to_base64(*bytes)).append(1, '"');
 }

@@ -25,7 +25,7 @@ constexpr std::int32_t kTakeWaitMsMax = 30'000;
 constexpr std::size_t kTakeBytes = 4u << 20;  // as they are stored
 constexpr std::size_t kTakesInMemory = 32;    // in a smaller budget, a take gets less
 constexpr std::size_t kTakePieceBytes = 128u << 10;
-constexpr std::size_t kUsualJobBytes = 512;  // as JSON
+constexpr std::size_t kUsualJobBytes = 512;  // as JSON, without its value
 constexpr std::size_t kQueuesOfTakeMax = 100;
 constexpr std::int32_t kWeightMax = 1'000'000;
 
@@ -56,6 +56,12 @@ Outcome<std::vector<kafka_client::Wanted::Queue>> queues_in(std::string_view tex
           kQueuesOfTakeMax, kWeightMax));
 }
 
+std::size_t usual_json_bytes(const std::vector<kafka_client::Job>& jobs) {
+  std::size_t bytes = 0;
+  for (const kafka_client::Job& job : jobs) bytes += kUsualJobBytes + job.record.value.value_or("").size() * 5 / 4;
+  return bytes;
+}
+
 // Sends a long list of messages piece by piece.
 Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_client::QueueName& queue,
                       kafka_client::Taken& taken, std::string_view further_fields) {
@@ -68,13 +74,14 @@ Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_clie
   while (taken.has_more()) {
     if (text.size() >= kTakePieceBytes) {
       if (!call.is_streaming()) call.begin_stream("application/json");
-      const Task<> writing = call.write(Slice::copy_of(std::exchange(text, {})), 0);
+      const Task<> writing = call.write(Slice::copy_of(text), 0);
+      text.clear();
       co_await writing;
       co_await call.services.loop.pause(0);  // other requests have their turn
     }
     if (taken.is_compressed()) co_await call.services.answers.wait_while_overdrawn(patience_us);
     const std::vector<kafka_client::Job> jobs = taken.unpack_next(call.services.answers.bytes_max());
-    text.reserve(text.size() + jobs.size() * kUsualJobBytes);
+    text.reserve(text.size() + usual_json_bytes(jobs));
     if (std::ranges::any_of(jobs, &kafka_client::Job::has_steps)) co_await steps.read(*call.client, jobs);
     for (const kafka_client::Job& job : jobs) {
       append_job_json(text.append(std::exchange(separator, ",")), job);

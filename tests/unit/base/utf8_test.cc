@@ -21,6 +21,14 @@ TEST(Utf8, TheTailBeginsWithTheFirstCharacterThatFits) {
     EXPECT_EQ(utf8_tail(kMixedText, most), kMixedText.substr(kMixedText.size() - sizes[most])) << most;
 }
 
+TEST(Utf8, AWrongByteIsFoundAtAnyPlaceOfALongText) {
+  for (std::size_t at = 0; at <= 100; ++at) {
+    EXPECT_TRUE(is_utf8(std::string(100, 'a').insert(at, kMixedText))) << at;
+    EXPECT_FALSE(is_utf8(std::string(100, 'a').insert(at, "\x80"))) << at;
+    EXPECT_FALSE(is_utf8(std::string(kMixedText) + std::string(100, 'a').insert(at, "\xc3"))) << at;
+  }
+}
+
 TEST(Utf8, BytesThatAreNoTextLoseThreeMoreAtMost) {
   const std::string bytes(100, '\x80');
   EXPECT_EQ(utf8_head(bytes, 50).size(), 47U);

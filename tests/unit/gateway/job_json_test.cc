@@ -45,5 +45,17 @@ TEST(JobJson, IsTheTextOfTheRecordsObjectForAnyBytes) {
   }
 }
 
+TEST(JobJson, ALongStringIsEscapedAsBoostDoesIt) {
+  Prng prng(2);
+  for (std::uint64_t round = 0; round < 300; ++round) {
+    std::string value(prng.below(round < 100 ? 100 : 7000), round % 10 == 0 ? '\x01' : 'a');
+    for (char& byte : value)
+      if (prng.chance(1, 1 + round % 50)) byte = static_cast<char>(prng.chance(1, 2) ? '"' : prng.below(128));
+    std::string text;
+    append_json_string(text, value + "\u20ac");
+    ASSERT_EQ(text, json_text(boost::json::value(value + "\u20ac"))) << round;
+  }
+}
+
 }  // namespace
 }  // namespace kontiki::gateway
