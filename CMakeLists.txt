@@ -55,7 +55,7 @@ kontiki_module(coro)
 kontiki_module(kafka_client COLD *.cc
   HOT client.cc link.cc produce/producer.cc topic_mark.cc jobs/queue_counts.cc taking/jobs.cc taking/jobs_by_request.cc
     taking/joined_calls.cc taking/lost_takes.cc taking/receipt.cc taking/riding_verdicts.cc taking/settle.cc taking/taken.cc
-    taking/front_takes.cc taking/take_turns.cc taking/job_watch.cc steps/delivery.cc steps/held_steps.cc steps/step_json.cc)
+    taking/front_takes.cc taking/take_turns.cc taking/job_watch.cc jobs/job_batch_fields.cc produce/outgoing_batch.cc steps/delivery.cc steps/held_steps.cc steps/step_json.cc)
 kontiki_module(local_client COLD *.cc)
 kontiki_module(mirror LIBS re2 xxhash zlib COLD *.cc)
 kontiki_module(gateway LIBS json zlib pugixml COLD *.cc

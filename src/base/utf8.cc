@@ -38,7 +38,8 @@ std::size_t sequence_bytes(std::string_view text) {
 
 std::string_view behind_ascii(std::string_view text) {
   constexpr std::uint64_t kHighBits = 0x8080'8080'8080'8080;
-  for (std::array<std::uint64_t, 4> words{}; text.size() >= sizeof(words); text.remove_prefix(sizeof(words))) {
+  for (std::array<std::uint64_t, 4> words{}; text.size() >= sizeof(words);
+       text.remove_prefix(sizeof(words))) {
     std::memcpy(words.data(), text.data(), sizeof(words));
     if (((words[0] | words[1] | words[2] | words[3]) & kHighBits) != 0) break;
   }

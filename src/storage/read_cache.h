@@ -1,5 +1,6 @@
 // ReadCache: batches that have moved from the tails to segments, and stay in memory for consumers that are a few
-// seconds behind. A read of them needs no disk, no copy and no checksum. Owned by Segments, used on its shard.
+// seconds behind. A read of them needs no disk, no copy and no checksum. It also keeps a few batches that are
+// read part by part, however old they are. Owned by Segments, used on its shard.
 #pragma once
 
 #include "base/queue.h"
@@ -10,6 +11,7 @@
 #include <deque>
 #include <span>
 #include <unordered_map>
+#include <utility>
 
 namespace kontiki::storage {
 
@@ -26,6 +28,11 @@ class ReadCache {
 
   // The data entries of the segments, from the one that holds `from` to their end. None unless all are here.
   std::span<const Entry> from_offset(LogId log_id, Offset from) const;
+  // A reader has begun in the middle of this batch of a segment. Each take of a share group gets the next few records, and
+  // would read and check the whole batch again. It stays until the next drop_old().
+  void add_begun(LogId log_id, const Entry& batch);
+  const Entry* begun(LogId log_id, Offset from) const;  // the one that holds `from` behind its start, or null
+
   std::uint64_t bytes() const { return bytes_; }  // with Options::entry_memory_bytes for each entry
 
  private:
@@ -46,6 +53,8 @@ class ReadCache {
   std::deque<Added> added_;  // oldest first
   std::uint64_t bytes_ = 0;  // Bound: Options::read_cache_bytes
   std::uint64_t upkeeps_ = 0;
+  // Oldest first. Bounded by kBegunMax, and by an eighth of Options::read_cache_bytes beside bytes_.
+  std::deque<std::pair<LogId, Entry>> begun_;
 };
 
 }  // namespace kontiki::storage

@@ -174,6 +174,9 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
     if (!out.add(entry)) return std::move(out.entries);
   if (is_in_segments && cached.empty()) {
     if (log.damage) return unexpected(broken(log));
+    ReadCache& cache = parts_->segments.read_cache();
+    if (const Entry* begun = cache.begun(log_id, from); begun != nullptr && out.add(*begun))
+      return std::move(out.entries);
     if (!is_once) parts_->note_cold_read(log);
     const auto begin = std::ranges::upper_bound(log.segments, from, {}, &Segment::next_offset);
     for (auto segment = begin; segment != log.segments.end() && segment->first() <= out.last; ++segment) {
@@ -181,7 +184,8 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
       bool visited = false;
       Offset next_offset = from;
       const auto visit = [&](const EntryHeader& header, const Slice& payload) {
-        if (wanted(header)) out.add({header, payload});
+        if (wanted(header) && out.add({header, payload}) && header.base_offset < from && !is_once)
+          cache.add_begun(log_id, out.entries.back());
         visited = true;
         next_offset = header.next_offset();
         return true;

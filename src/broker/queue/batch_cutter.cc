@@ -30,16 +30,26 @@ Slice BatchCutter::cut(LogId partition, const Slice& batch, std::span<const shar
 
   const Unpacked& all = unpacked(partition, view);
   const Bytes from = view.codec() == Codec::kNone ? view.records() : all.bytes.bytes();
-  std::vector<std::byte> records;
+  std::vector<Bytes> runs;  // of records that follow each other
+  std::size_t bytes = 0;
   std::int32_t found = 0;
   for (const auto& [low, high] : wanted)
     for (auto at = std::ranges::lower_bound(all.records, low, {}, &Unpacked::Record::offset_delta);
          at != all.records.end() && at->offset_delta <= high; ++at, ++found) {
-      if (records.size() + at->size >= view.records().size()) return batch;
+      bytes += at->size;
+      if (bytes >= view.records().size()) return batch;
       const Bytes one = from.subspan(at->begin, at->size);
-      records.insert(records.end(), one.begin(), one.end());
+      if (!runs.empty() && runs.back().data() + runs.back().size() == one.data())
+        runs.back() = {runs.back().data(), runs.back().size() + one.size()};
+      else
+        runs.push_back(one);
     }
-  return found == 0 ? batch : with_records(view, records, found, Codec::kNone);
+  if (runs.empty()) return batch;
+  if (runs.size() == 1) return with_records(view, runs.front(), found, Codec::kNone);
+  std::vector<std::byte> records;
+  records.reserve(bytes);
+  for (const Bytes run : runs) records.insert(records.end(), run.begin(), run.end());
+  return with_records(view, records, found, Codec::kNone);
 }
 
 const BatchCutter::Unpacked& BatchCutter::unpacked(LogId partition, const RecordBatchView& batch) {

@@ -16,7 +16,7 @@ namespace {
 // The vector type gives vector instructions at every level of optimisation.
 using ByteBlock [[gnu::vector_size(16)]] = unsigned char;
 constexpr std::size_t kBlockBytes = sizeof(ByteBlock);
-constexpr std::size_t kEscapedBytesMax = 6;    // of one byte
+constexpr std::size_t kEscapedBytesMax = 6;   // of one byte
 constexpr std::size_t kEscapedAtOnce = 2048;  // bytes
 
 // One bit for each of the next 16 bytes that needs an escape.
@@ -72,7 +72,8 @@ void append_json_string(std::string& text, std::string_view utf8) {
   std::array<char, kEscapedAtOnce * kEscapedBytesMax + kBlockBytes> escaped;
   text += '"';
   for (std::size_t at = 0; at < utf8.size(); at += kEscapedAtOnce)
-    text.append(escaped.data(), write_escaped(utf8.substr(at, kEscapedAtOnce), escaped.data()) - escaped.data());
+    text.append(escaped.data(),
+                write_escaped(utf8.substr(at, kEscapedAtOnce), escaped.data()) - escaped.data());
   text += '"';
 }
 

@@ -58,7 +58,8 @@ Outcome<std::vector<kafka_client::Wanted::Queue>> queues_in(std::string_view tex
 
 std::size_t usual_json_bytes(const std::vector<kafka_client::Job>& jobs) {
   std::size_t bytes = 0;
-  for (const kafka_client::Job& job : jobs) bytes += kUsualJobBytes + job.record.value.value_or("").size() * 5 / 4;
+  for (const kafka_client::Job& job : jobs)
+    bytes += kUsualJobBytes + job.record.value.value_or("").size() * 5 / 4;
   return bytes;
 }
 

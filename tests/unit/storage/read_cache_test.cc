@@ -62,6 +62,28 @@ TEST_F(ReadCacheTest, AConsumerThatIsBehindNeedsNoDisk) {
   expect_reads_as_from_segments();
 }
 
+TEST_F(ReadCacheTest, AnOldBatchThatIsReadPartByPartComesFromTheDiskOnce) {
+  open(1U << 20);
+  Store& store = world.store();
+  store.set_has_consumers(kLog, false);
+  const Entry large = data_entry(1, 1, 0, filler(40'000, 1), 10);
+  store.append(kLog, std::span(&large, 1));
+  world.flush();
+  store.set_committed(kLog, Index(1));
+  fill(300);
+  ASSERT_GT(store.first_in_memory(kLog), Index(1));
+  const auto reads_for = [&](std::int64_t offset) {
+    const auto before = world.disk().counters().reads;
+    EXPECT_EQ(store.read_from_offset(kLog, Offset(offset), store.last(kLog), 1000)->at(0).payload.text(),
+              large.payload.text());
+    return world.disk().counters().reads - before;
+  };
+  EXPECT_GT(reads_for(1), 0U);
+  for (std::int64_t offset = 2; offset < 10; ++offset) EXPECT_EQ(reads_for(offset), 0U);
+  store.upkeep();
+  EXPECT_GT(reads_for(9), 0U);
+}
+
 TEST_F(ReadCacheTest, KeepsToItsBoundAndIsEmptyAfterHalfAMinute) {
   open(20'000);
   fill(300);
