@@ -83,11 +83,11 @@ TEST_F(JobStepsTest, AFrozenWorkerNeitherSavesNorEndsAJobThatSleeps) {
   run(2);
   EXPECT_EQ(save(frozen, step("charge", "late")), ErrorCode::kInvalidRecordState);
   const Held next = take();
-  ASSERT_EQ(wait(next, {sleep_for(5000)}), ErrorCode::kNone);
+  ASSERT_EQ(wait(next, {nap_of(5000)}), ErrorCode::kNone);
   ASSERT_EQ(show(0).delivery_count, frozen.deliveries);
   for (const VerdictKind kind : {VerdictKind::kAccept, VerdictKind::kExtend, VerdictKind::kRelease})
     EXPECT_EQ(say(kind, frozen), Ruling::kOvertaken);
-  EXPECT_EQ(wait(next, {sleep_for(5000)}), ErrorCode::kNone) << "the answer may have been lost";
+  EXPECT_EQ(wait(next, {nap_of(5000)}), ErrorCode::kNone) << "the answer may have been lost";
   run(6);
   EXPECT_EQ(say(VerdictKind::kAccept, frozen), Ruling::kOvertaken);
   EXPECT_THAT(read(take()), ElementsAre("nap="));
@@ -96,12 +96,12 @@ TEST_F(JobStepsTest, AFrozenWorkerNeitherSavesNorEndsAJobThatSleeps) {
 TEST_F(JobStepsTest, ASleepCostsNoTryAndItsFirstCallFixesItsEnd) {
   add();
   const std::int64_t end_ms = now_ms() + 60'000;
-  ASSERT_EQ(wait(take(), {sleep_for(60'000), signal_within(-1)}), ErrorCode::kNone);
+  ASSERT_EQ(wait(take(), {nap_of(60'000), signal_within(-1)}), ErrorCode::kNone);
   run(20);
   ASSERT_EQ(signal(0, "yes"), ErrorCode::kNone);
   const Held woken = take();
   EXPECT_THAT(read(woken), ElementsAre("nap=open", "go=yes"));
-  ASSERT_EQ(wait(woken, {sleep_for(60'000)}), ErrorCode::kNone);
+  ASSERT_EQ(wait(woken, {nap_of(60'000)}), ErrorCode::kNone);
   EXPECT_EQ(show(0).why, Shown::kSleep);
   restart_all();
   world.sim().run_for((end_ms - now_ms() - 1000) * 1000);
@@ -183,7 +183,7 @@ TEST_F(JobStepsTest, ANewLeaderWakesAParkedJobWhoseSignalIsCommitted) {
 }
 
 TEST_F(JobStepsTest, WaitingJobsAreNoRetriesInCountsAndLists) {
-  let_wait(40, sleep_for);
+  let_wait(40, nap_of);
   add(2);
   ASSERT_EQ(wait(take(), {signal_within(-1)}), ErrorCode::kNone);
   const Held failing = take();
@@ -204,7 +204,7 @@ TEST_F(JobStepsTest, WaitingJobsAreNoRetriesInCountsAndLists) {
 }
 
 TEST_F(JobStepsTest, ABackupSeesAWaitingJobAsReady) {
-  let_wait(40, sleep_for);
+  let_wait(40, nap_of);
   std::optional<UnfinishedJobs> page;
   list_unfinished(world.broker(leader()).shard(0), host().id(), "t", Offset(0), 100,
                   world.sim().now_us() + 60 * kSecond, Offset(0),
@@ -215,7 +215,7 @@ TEST_F(JobStepsTest, ABackupSeesAWaitingJobAsReady) {
 }
 
 TEST_F(JobStepsTest, ARunEndsASleepAndTimesAWaitOut) {
-  let_wait(40, sleep_for);
+  let_wait(40, nap_of);
   add();
   ASSERT_EQ(wait(take(), {signal_within(-1)}), ErrorCode::kNone);
   ASSERT_TRUE(is_parked(30));
@@ -229,7 +229,7 @@ TEST_F(JobStepsTest, ARunEndsASleepAndTimesAWaitOut) {
 }
 
 TEST_F(JobStepsTest, ACancellationAndAPurgeTakeTheSteps) {
-  let_wait(40, sleep_for);
+  let_wait(40, nap_of);
   add();
   const Held running = take();
   EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .cancels = true, .offsets = {30, 40}}).changed, 2);
@@ -245,7 +245,7 @@ TEST_F(JobStepsTest, ACancellationAndAPurgeTakeTheSteps) {
 TEST_F(JobStepsTest, AWaitingJobKeepsItsKeyAndItsTtlRunsOn) {
   set_topic("queue.ordered", "true");
   send({record("first", "x-opt-ttl", "10000"), record("second")});
-  ASSERT_EQ(wait(take(), {sleep_for(kHourMs)}), ErrorCode::kNone);
+  ASSERT_EQ(wait(take(), {nap_of(kHourMs)}), ErrorCode::kNone);
   EXPECT_THAT(take_all(), IsEmpty());
   run(12);
   EXPECT_EQ(take().offset, 1);
@@ -261,16 +261,13 @@ TEST_F(JobStepsTest, BadInputIsRefusedAndChangesNothing) {
   EXPECT_EQ(save(job, step("odd", "v", static_cast<StepKind>(77))), ErrorCode::kInvalidRequest);
   EXPECT_EQ(save(job, step("large", std::string(kStepValueBytesMax + 1, 'v'))), ErrorCode::kMessageTooLarge);
   EXPECT_EQ(save(job, step("go", "forged", StepKind::kSignal)), ErrorCode::kInvalidRequest);
-  for (const std::vector<Sent>& waits : std::vector<std::vector<Sent>>{{},
-                                                                       {step("value", "v")},
-                                                                       {sleep_for(-1)},
-                                                                       {sleep_for(kStepWaitMsMax + 1)},
-                                                                       {sleep_for(1), sleep_for(2)}})
+  for (const std::vector<Sent>& waits : std::vector<std::vector<Sent>>{
+           {}, {step("value", "v")}, {nap_of(-1)}, {nap_of(kStepWaitMsMax + 1)}, {nap_of(1), nap_of(2)}})
     EXPECT_EQ(wait(job, waits), ErrorCode::kInvalidRequest);
-  EXPECT_EQ(wait(job, {sleep_for(1, "charge")}), ErrorCode::kDuplicateResource);
+  EXPECT_EQ(wait(job, {nap_of(1, "charge")}), ErrorCode::kDuplicateResource);
   set_topic("retention.unfinished", "false");
   set_topic("retention.ms", "600000");
-  EXPECT_EQ(wait(job, {sleep_for(kHourMs)}), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(wait(job, {nap_of(kHourMs)}), ErrorCode::kInvalidRequest);
   EXPECT_EQ(world.client(0).call(kafka::ListStepsRequest{.topic = kOut}, 0).error_code,
             ErrorCode::kInvalidTopicException);
   EXPECT_THAT(read(job), ElementsAre("charge=1"));

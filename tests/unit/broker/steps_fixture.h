@@ -92,7 +92,7 @@ class StepsFixture : public QueuesTest {
   static Sent step(std::string name, std::string_view value, StepKind kind = StepKind::kValue) {
     return {static_cast<std::int8_t>(kind), std::move(name), Slice::copy_of(value)};
   }
-  static Sent sleep_for(std::int64_t ms, std::string name = "nap") {
+  static Sent nap_of(std::int64_t ms, std::string name = "nap") {
     return {static_cast<std::int8_t>(StepKind::kSleep), std::move(name), {}, ms};
   }
   static Sent signal_within(std::int64_t ms, std::string name = "go") {
