@@ -94,10 +94,12 @@ Index StoreParts::overdue_end(Log& log, const HoldRule& rule) {
   if (!log.segments.empty()) dropped = droppable(log, rule.retention, rule.wall_ms, log.segments.back().last);
   for (Segment& segment : log.segments) {
     if (segment.prev.next_offset > expired || segment.first() > log.rested) break;
-    if (segment.last <= dropped ||
-        rule.holding.filter->needed_in(span_of(segment, segment.next_offset)).is_whole ||
-        !is_overdue(log, segment, unneeded, rule.wall_ms))
+    if (segment.last <= dropped) continue;
+    const bool may_have_values = segment.command_bytes > 0 && rule.holding.filter->keeps_values();
+    if (!may_have_values && rule.holding.filter->needed_in(span_of(segment, segment.next_offset)).is_whole)
       continue;
+    const bool has_only_commands = may_have_values && segment.sealed && segment.max_timestamp < 0;
+    if (!has_only_commands && !is_overdue(log, segment, unneeded, rule.wall_ms)) continue;
     if (!segment.sealed) seal_durable(log);
     end = segment.last;
   }

@@ -130,7 +130,7 @@ struct StoreParts {
   Index overdue_end(Log& log, const HoldRule& rule);
   // store_hold.cc
   Index wasteful_end(Log& log, const HoldRule& rule, Index up_to);
-  void find_overdue(Log& log, const Retention& unneeded, bool erases_daily, HeldOutlook& outlook);
+  void find_overdue(Log& log, const Retention& unneeded, const Holding& holding, HeldOutlook& outlook);
   void await_agreement(Log& log, const HoldRule& rule, HeldOutlook& outlook) const;
   void prepare_holding(Log& log, const HoldRule& rule);
   void hold(Log& log, Index up_to);

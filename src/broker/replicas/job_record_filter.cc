@@ -58,6 +58,13 @@ JobRecordFilter::Left JobRecordFilter::sift(const Entry& entry, bool has_expired
   return left;
 }
 
+bool JobRecordFilter::has_values(const Entry& command) const {
+  const auto decoded = partition::decode(command.payload.bytes());
+  const auto* save = decoded ? std::get_if<partition::SaveSteps>(&*decoded) : nullptr;
+  return save != nullptr &&
+         std::ranges::any_of(save->steps, [](const JobStep& step) { return !step.value.empty(); });
+}
+
 Offset JobRecordFilter::forgotten_below() const {
   return partition::aborts_forgotten_below(partition_.transactions());
 }

@@ -1,6 +1,6 @@
 // JobRecordFilter: the entries of a partition that its held segments keep. These are the records that the state needs, the
-// records that have not expired, and the live pages of waiting jobs. A compacted topic needs neither its empty batches nor
-// the markers of its transactions. See docs/design/held-segments.md.
+// records that have not expired, and the live pages and steps of unfinished jobs. A compacted topic needs neither its empty
+// batches nor the markers of its transactions. See docs/design/held-segments.md.
 //
 // It reads the partition at each call, and is used on its shard while the replica exists.
 #pragma once
@@ -31,6 +31,8 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
   Needed needed_in(const storage::EntrySpan& span) const override;
   Left sift(const Entry& entry, bool has_expired) const override;
   bool keeps_start() const override { return keeps_start_; }
+  bool keeps_values() const override { return !partition_.steps().is_empty(); }
+  bool has_values(const Entry& command) const override;
   Offset forgotten_below() const override;
   std::optional<Offset> forgotten_in(const Slice& snapshot) const override;
 

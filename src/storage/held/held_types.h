@@ -64,6 +64,9 @@ class RecordFilter {
   virtual Left sift(const Entry& entry, bool has_expired) const = 0;
   // The replicas share their start, so no copy of a file may begin at a later offset.
   virtual bool keeps_start() const { return false; }
+  // Some commands that stay have a user's values. Those become overdue as records do, once they need not stay.
+  virtual bool keeps_values() const { return false; }
+  virtual bool has_values(const Entry& /*command*/) const { return false; }
 };
 
 // The state machine's part of a HoldRule.

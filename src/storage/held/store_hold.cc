@@ -203,7 +203,7 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
   if (rule.compaction) outlook.deletions_stay_ms = rule.compaction->deletions_stay_ms;
   outlook.wall_ms = rule.wall_ms;
   const HeldCleaner::Expiry expiry{outlook.expired_below, without_needs(rule, is_full), rule.wall_ms};
-  parts_->find_overdue(log, expiry.retention, rule.holding.erases_daily, outlook);
+  parts_->find_overdue(log, expiry.retention, rule.holding, outlook);
   parts_->await_agreement(log, rule, outlook);
   const auto step = plan_held_step(log, outlook);
   if (!step) return false;
@@ -213,9 +213,18 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
 }
 
 // A log expires from its front, so no record behind the first segment with a live one is overdue.
-void StoreParts::find_overdue(Log& log, const Retention& unneeded, bool erases_daily, HeldOutlook& outlook) {
+void StoreParts::find_overdue(Log& log, const Retention& unneeded, const Holding& holding,
+                              HeldOutlook& outlook) {
   outlook.overdue_after_ms = overdue_after_ms(unneeded);
   if (outlook.overdue_after_ms < 0 || cleaner.rests_from_erasing()) return;
+  const auto may_have_values = [&](const Segment& segment) {
+    return segment.command_bytes > 0 && holding.filter->keeps_values();
+  };
+  // A file without records has no date.
+  const auto is_due = [&](Segment& segment, std::int64_t wall_ms) {
+    return (segment.max_timestamp < 0 && may_have_values(segment)) ||
+           is_overdue(log, segment, unneeded, wall_ms);
+  };
   // A backlog would be copied whole for a few finished jobs. So it waits longer, for its first copy and for each further one.
   const auto is_daily_due = [&](Segment& segment) {
     const std::int64_t longer_ms = kDailyErasureMs - outlook.overdue_after_ms;
@@ -223,14 +232,14 @@ void StoreParts::find_overdue(Log& log, const Retention& unneeded, bool erases_d
     const auto known = log.held->measures.find(segment.first());
     const auto erased_ms = known == log.held->measures.end() ? std::nullopt : known->second.erased_ms;
     return (!erased_ms || outlook.steady_ms - *erased_ms >= kDailyErasureMs) &&
-           is_overdue(log, segment, unneeded, outlook.wall_ms - longer_ms);
+           is_due(segment, outlook.wall_ms - longer_ms);
   };
   for (std::size_t i = 0; i < outlook.needed.size(); ++i) {
     Segment& segment = log.held.edit().segments[i];
     const bool has_expired = segment.next_offset <= outlook.expired_below;
-    const bool stays =
-        has_expired && (outlook.needed[i].is_whole || (erases_daily && !is_daily_due(segment)));
-    if (!stays && is_overdue(log, segment, unneeded, outlook.wall_ms)) outlook.overdue.push_back(i);
+    const bool is_whole = outlook.needed[i].is_whole && !may_have_values(segment);
+    const bool stays = has_expired && (is_whole || (holding.erases_daily && !is_daily_due(segment)));
+    if (!stays && is_due(segment, outlook.wall_ms)) outlook.overdue.push_back(i);
     if (!has_expired) break;
   }
 }

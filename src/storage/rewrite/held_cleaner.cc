@@ -127,6 +127,8 @@ Result<void, Error> HeldCleaner::read_some(Run& run, const Log& log, const Segme
     const bool has_deleted = header.base_offset < run.expiry.retention.below;
     run.has_expired_records |= (is_expired || has_deleted) && header.kind == EntryKind::kData &&
                                (!left.payload || left.payload->data() != payload.data());
+    if (is_expired && !left.payload && header.kind == EntryKind::kCommand && !run.has_expired_records)
+      run.has_expired_records = run.filter->has_values({header, payload});
     if (!left.payload && header.index == run.span.first && run.filter->keeps_start()) {
       run.tally.add({.payload = Slice()});
       if (run.copy != nullptr) run.copy->add(placeholder_behind(segment.prev).header, {});

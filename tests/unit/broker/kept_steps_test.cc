@@ -33,6 +33,12 @@ class KeptStepsTest : public StepsFixture {
     }
     run(600);
   }
+  bool is_in_a_segment(std::string_view text) {
+    for (std::size_t i = 0; i < world.size(); ++i)
+      for (const std::string& path : world.node(i).disk().files())
+        if (path.ends_with(".seg") && world.node(i).disk().contents(path)->text().contains(text)) return true;
+    return false;
+  }
   static int damage_steps(sim::SimDisk& disk) {
     int flips = 0;
     for (const std::string& path : disk.files()) {
@@ -116,6 +122,27 @@ TEST_F(KeptStepsTest, CleaningKeepsThoseOfAWaitingJob) {
   run(5);
   ASSERT_EQ(signal(0, "yes"), ErrorCode::kNone);
   EXPECT_THAT(read(take()), ElementsAre("charge=7", "go=yes"));
+}
+
+// The value shares a file with the much larger one of a job that still waits, and its job's record is in another file.
+TEST_F(KeptStepsTest, AValueLeavesTheDiskAfterItsJobHasEnded) {
+  set_topic("retention.finished.ms", "1000");
+  set_topic("segment.ms", "60000");
+  add();
+  const Held ending = take();
+  work_off_others();
+  add();
+  const Held waiting = take();
+  ASSERT_EQ(save(ending, step("charge", "<secret>")), ErrorCode::kNone);
+  ASSERT_EQ(save(waiting, step("large", std::string(200'000, 'v'))), ErrorCode::kNone);
+  ASSERT_EQ(wait(waiting, {signal_within(-1)}), ErrorCode::kNone);
+  work_off_others();
+  ASSERT_TRUE(is_in_a_segment("<secret>"));
+  ASSERT_EQ(say(VerdictKind::kAccept, ending), share::Ruling::kDone);
+  run(1800);
+  EXPECT_FALSE(is_in_a_segment("<secret>"));
+  ASSERT_EQ(signal(waiting.offset, "yes"), ErrorCode::kNone);
+  EXPECT_THAT(read(take()), ElementsAre("large=200000 bytes", "go=yes"));
 }
 
 // The steps of a redriven job stand before its record, and so behind the records that go.
