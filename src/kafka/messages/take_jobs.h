@@ -132,9 +132,9 @@ struct TakeJobsResponse {
     v.tagged("has_priorities", has_priorities, 3, since(0));
     v.tagged("reads_takers", reads_takers, 4, since(0));
     v.tagged("grants_own_tries", grants_own_tries, 5, since(0));
-    v.tagged("keeps_steps", keeps_steps, 10, since(0));
     v.tagged("allows_prefetch", allows_prefetch, 10, since(0));
     v.tagged("needs_slot", needs_slot, 11, since(0));
+    v.tagged("keeps_steps", keeps_steps, 12, since(0));
   }
 };
 
