@@ -10,6 +10,7 @@ from .scene import LONG_LOCK_MS, Application, Scene, has, same, until
 QUEUES = {"main": {}, "other": {}, "keyed": {"ordered": True}, "single": {"concurrency": 1}, "idle": {}}
 RULES = {"lock_ms": LONG_LOCK_MS, "backoff_ms": 0, "backoff_max_ms": 0, "keep_ms": None, "tries": 3}
 DAY = 86_400
+FAILURES_MAX = 5  # of a way. Each may take a minute
 
 
 def step(name, value=None):
@@ -161,6 +162,8 @@ def play(test, situations, ways):
                 except Exception as error:
                     error.add_note(stage.outputs()[-3000:])
                     failures[f"{situation.__name__}-{way}"] = error
+                if len(failures) == FAILURES_MAX:
+                    break
         return failures
 
     with ThreadPoolExecutor(len(ways)) as pool:
