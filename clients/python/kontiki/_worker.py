@@ -109,7 +109,7 @@ class Worker:
             name: The name of the jobs.
             function: If it returns, the job is accepted. If it raises, the job is tried again; see also `Reject`,
                 `Retry` and `Snooze`. Coroutines share one event loop, and an abort cancels them.
-            tries: A failure in this attempt makes the job a dead letter. It cannot raise the queue's tries.
+            tries: A failure in this attempt makes the job a dead letter. It may exceed the queue's, unless that is 1.
             timeout: After so many seconds the job is aborted, and the try has failed.
             backoff: The wait after a failure, or a function of the job and its exception that returns the wait.
                 None means the queue's back-off.

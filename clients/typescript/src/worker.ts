@@ -47,7 +47,7 @@ export interface WorkerOptions {
 }
 
 export interface HandleOptions {
-    /** A failure in this attempt makes the job a dead letter. It cannot raise the queue's tries. */
+    /** A failure in this attempt makes the job a dead letter. It may exceed the queue's tries, unless those are 1. */
     tries?: number;
     /** After this time the job is aborted, and the try has failed. Default: one hour. */
     timeoutMs?: number;

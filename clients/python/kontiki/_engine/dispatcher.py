@@ -277,10 +277,13 @@ class Dispatcher:
             self._settler.add(lease, step)
         elif step == "start":
             handler = self._handlers.of(lease.job)
-            if lease.is_last_try or handler.is_last_try(lease.job):
+            if lease.is_last_try and (tries := handler.tries_beyond(lease.job)):
+                if lease.job.attempt > 1:
+                    lease.more_tries = tries
+                else:
+                    self._reporter.lacks_tries(lease)
+            if lease.has_no_retry or handler.is_last_try(lease.job):
                 object.__setattr__(lease.job, "is_last_try", True)
-            if lease.is_last_try and handler.wants_more_tries(lease.job):
-                self._reporter.lacks_tries(lease)
             self._running += 1
             lease.is_running = True
             lease.started_at = now

@@ -19,6 +19,8 @@ Backoff = Duration | Callable[[Job[Any], BaseException], Wait | None] | None
 # A spawned child calls it, and needs no pickled handler. It makes the handlers, and calls its argument with them.
 Rebuild = Callable[[Callable[["Handlers"], None]], None]
 
+TRIES_MAX = 1000  # the broker's bound
+
 
 class Handler:
     def __init__(self, function: Callable[[Job[Any]], object], tries: int | None, timeout: Duration,
@@ -36,8 +38,10 @@ class Handler:
     def is_last_try(self, job: Job[Any]) -> bool:
         return self._tries is not None and job.attempt >= self._tries
 
-    def wants_more_tries(self, job: Job[Any]) -> bool:
-        return self._tries is not None and job.attempt < self._tries
+    def tries_beyond(self, job: Job[Any]) -> int | None:
+        """Returns its own tries, if they allow the job a further one."""
+        tries = min(self._tries or 0, TRIES_MAX)
+        return tries if job.attempt < tries else None
 
     def failure(self, job: Job[Any], reason: str, error: BaseException | None = None) -> Verdict:
         """Without an error it calls no function of the application, so the loop may use it."""

@@ -50,12 +50,12 @@ class Journal:
                        subject_of(lease.job))
 
     def lacks_tries(self, lease: Lease) -> None:
-        logger.warning("%s asks for more tries, but try %d is the last that its queue or subscription allows. "
-                       "Raise those tries with ensure.", subject_of(lease.job), lease.job.attempt)
+        logger.warning("%s asks for more tries, but its queue or subscription runs each job only once. "
+                       "Raise those tries with ensure.", subject_of(lease.job))
 
     def error(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
         if lease is not None and verdict is not None and verdict.kind in ("release", "reject"):
-            self.tell("failed", lease.job, error, verdict.kind == "reject" or lease.is_last_try)
+            self.tell("failed", lease.job, error, verdict.kind == "reject" or lease.has_no_retry)
         is_chosen = isinstance(error, (Reject, Retry))
         if self.on_error is not None and not is_chosen:
             try:
@@ -67,7 +67,7 @@ class Journal:
         elif verdict is None or verdict.reason is None:
             logger.warning("%s: %r", subject_of(lease.job), str(error))
         else:
-            is_dead = verdict.kind == "reject" or lease.is_last_try
+            is_dead = verdict.kind == "reject" or lease.has_no_retry
             line, _, trace = verdict.reason.partition("\n")
             logger.log(logging.WARNING if is_chosen and not is_dead else logging.ERROR, "%s %s try %d: %r",
                        subject_of(lease.job), "is dead after" if is_dead else "has failed in", lease.job.attempt, line,

@@ -25,6 +25,7 @@ class Lease:
     start_by: float = math.inf  # for a job of the automatic prefetch
 
     is_last_try: bool = False  # of the queue
+    more_tries: int | None = None  # those of its handler, if they outlast the queue's
     is_suspect: bool = False  # see Suspects
 
     is_running: bool = False  # a runner has it
@@ -43,6 +44,10 @@ class Lease:
     @property
     def receipt(self) -> str:
         return str(self.message["receipt"])
+
+    @property
+    def has_no_retry(self) -> bool:
+        return self.is_last_try and self.more_tries is None
 
     def lock_used(self, now: float) -> float:
         """From 1 on, the lock may have ended."""

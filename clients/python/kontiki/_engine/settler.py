@@ -51,6 +51,8 @@ class Settler:
         """Only the first verdict of a lease counts."""
         if not lease.is_decided:
             lease.is_decided = True
+            if verdict.kind == "release":
+                verdict = verdict._replace(tries=lease.more_tries)
             if verdict.kind == "wait":
                 self._send_alone([Entry(lease, verdict)])
             else:

@@ -13,6 +13,7 @@ import { expiryOf } from "./expiry.js";
 import { KEEP_PLACE, type Verdict } from "./verdict.js";
 
 export const PROGRESS_BYTES_MAX = 1024;
+const TRIES_MAX = 1000; // the broker's bound
 
 /** The part of a message that goes to the application's thread. */
 export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition" | "offset" | "attempt"> {
@@ -114,6 +115,7 @@ export class DeliveredJob implements Job {
     #madeSteps?: Steps;
     /** No handler runs the job. That also holds for the copies that listeners get, which show no progress. */
     #isOver: boolean;
+    readonly #moreTries?: number;
     #tooLarge?: bigint;
     #controller?: AbortController; // made on demand, because it is costly
 
@@ -125,8 +127,10 @@ export class DeliveredJob implements Job {
         this.partition = delivery.partition;
         this.offset = delivery.offset;
         this.attempt = delivery.attempt;
-        this.isLastTry =
-            delivery.isLastTry || this.attempt >= (delivery.limits?.tries ?? handlers.find(this.name).tries);
+        const tries = delivery.limits?.tries ?? handlers.find(this.name).tries;
+        const ownTries = tries === Infinity ? 0 : Math.min(tries, TRIES_MAX);
+        if (delivery.isLastTry && this.attempt > 1 && this.attempt < ownTries) this.#moreTries = ownTries;
+        this.isLastTry = this.#moreTries === undefined && (delivery.isLastTry || this.attempt >= tries);
         this.addedAt = new Date(delivery.addedAtMs);
         this.headers = delivery.headers ? Object.fromEntries(delivery.headers) : {};
         this.priority = delivery.priority ?? "normal";
@@ -229,6 +233,11 @@ export class DeliveredJob implements Job {
     get signal(): AbortSignal {
         this.#controller ??= new AbortController();
         return this.#controller.signal;
+    }
+
+    /** Gives the handler's tries, if they outlast the queue's. A queue with one try runs no job twice. */
+    static moreTries(job: DeliveredJob): number | undefined {
+        return job.#moreTries;
     }
 
     /** Throws if a handler would get other data than the producer has sent. */

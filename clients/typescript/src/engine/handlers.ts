@@ -87,7 +87,7 @@ export class Handlers {
 
     /** Never rejects. */
     async run({ work, tries, backoffMs }: Handler, job: DeliveredJob, keepsResult: boolean): Promise<Verdict> {
-        if (job.isLastTry && job.attempt < tries && tries !== Infinity) this.log.lacksTries(job);
+        if (job.isLastTry && job.attempt === 1 && tries > 1 && tries !== Infinity) this.log.lacksTries(job);
         try {
             if (work !== this.#missing.work) DeliveredJob.checkData(job);
             const reading = work === this.#missing.work ? undefined : DeliveredJob.readSteps(job);
@@ -114,7 +114,8 @@ export class Handlers {
             this.log.failed(job, error, reason, isDead);
             const ownWaitMs = isDead || error instanceof Retry ? undefined : this.#waitMs(backoffMs, job, error);
             const waitMs = error instanceof Retry ? error.waitMs : ownWaitMs;
-            return { ...failure(reason, { isLast, waitMs }), failed_step: failedStepOf(error) };
+            const fate = { isLast, waitMs, tries: DeliveredJob.moreTries(job) };
+            return { ...failure(reason, fate), failed_step: failedStepOf(error) };
         }
     }
 

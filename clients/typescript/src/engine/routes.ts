@@ -111,10 +111,10 @@ export class Routes {
     settleAndTake(decisions: Batch<Decision>, ask: Ask): Promise<Reply> {
         const body: Record<string, unknown[]> = {};
         for (const { lease, verdict } of decisions) {
-            const { kind, reason, wait, failed_step } = verdict;
+            const { kind, reason, wait, tries, failed_step } = verdict;
             body[kind] ??= [];
             body[kind].push(
-                reason || wait ? { receipt: lease.receipt, reason, wait, failed_step } : entryOf(lease, verdict),
+                reason || wait ? { receipt: lease.receipt, reason, wait, tries, failed_step } : entryOf(lease, verdict),
             );
         }
         return this.#postTake(`${this.#pathOf(decisions[0].lease)}/next?`, ask, body);
@@ -186,7 +186,7 @@ function takenIn(fields: Fields | undefined, renewedAt: number, prefix: string):
     }));
 }
 
-function entryOf({ receipt }: Taken, { result, result_error, keep_place, failed_step }: Verdict): unknown {
-    const hasFields = result ?? result_error ?? keep_place ?? failed_step;
-    return hasFields ? { receipt, result, result_error, keep_place, failed_step } : receipt;
+function entryOf({ receipt }: Taken, { result, result_error, keep_place, tries, failed_step }: Verdict): unknown {
+    const hasFields = result ?? result_error ?? keep_place ?? tries ?? failed_step;
+    return hasFields ? { receipt, result, result_error, keep_place, tries, failed_step } : receipt;
 }

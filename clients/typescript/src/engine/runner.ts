@@ -161,7 +161,7 @@ export class Runner {
         const handler = delivery.limits ? { ...named, ...delivery.limits } : named;
         const [now, { startBy }] = [nowMs(), delivery];
         const isLate = startBy !== undefined && (this.#isLate || now >= startBy);
-        if (this.#isStopping || isLate || !this.#slots.at(slot).start(now, job.attempt, handler)) {
+        if (this.#isStopping || isLate || !this.#slots.at(slot).start(now, job, handler)) {
             if (startBy === undefined) return GIVE_BACK;
             this.#giveBackHeld();
             return KEEP_PLACE;

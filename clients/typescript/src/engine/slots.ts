@@ -1,4 +1,4 @@
-import { PROGRESS_BYTES_MAX } from "./delivery.js";
+import { DeliveredJob, PROGRESS_BYTES_MAX } from "./delivery.js";
 import type { Handler } from "./handlers.js";
 import type { Taken } from "./lease.js";
 import { acceptWith, failure, TIMEOUT_REASON, type Verdict } from "./verdict.js";
@@ -19,6 +19,8 @@ const enum State {
 const enum Word {
     State,
     IsLastTry,
+    /** 0 stands for the queue's tries. */
+    MoreTries,
     TextBytes,
     /** Counts the changes of the text. It is odd while the text is no whole progress. */
     Version,
@@ -67,7 +69,7 @@ export class Slot {
     readonly #text: Buffer; // the progress, and then the result
 
     constructor(memory: SharedArrayBuffer, at: number) {
-        this.#words = new Int32Array(memory, at, 4);
+        this.#words = new Int32Array(memory, at, 6);
         this.#times = new Float64Array(memory, at + this.#words.byteLength, 4);
         this.#text = Buffer.from(memory, at + HEAD_BYTES, PROGRESS_BYTES_MAX);
     }
@@ -75,11 +77,12 @@ export class Slot {
     // For the Runner.
 
     /** Returns false if the job was aborted before its start, or if its lock may have ended. */
-    start(now: number, attempt: number, { timeoutMs, tries, backoffMs }: Handler): boolean {
+    start(now: number, job: DeliveredJob, { timeoutMs, tries, backoffMs }: Handler): boolean {
         if (now >= this.#times[Time.LockEnd]!) return false;
         this.#times[Time.Timeout] = now + timeoutMs;
         this.#times[Time.Backoff] = typeof backoffMs === "number" ? backoffMs : NaN;
-        this.#words[Word.IsLastTry] = Number(attempt >= tries);
+        this.#words[Word.IsLastTry] = Number(job.attempt >= tries);
+        this.#words[Word.MoreTries] = DeliveredJob.moreTries(job) ?? 0;
         return this.#change(State.Waiting, State.Running);
     }
 
@@ -161,6 +164,7 @@ export class Slot {
         return failure(TIMEOUT_REASON, {
             isLast: this.#words[Word.IsLastTry] === 1,
             waitMs: Number.isNaN(ms) ? undefined : ms,
+            tries: this.#words[Word.MoreTries] || undefined,
         });
     }
 

@@ -17,6 +17,8 @@ export interface Verdict {
     keep_place?: true;
     result?: string;
     result_error?: string;
+    /** A release allows its job so many, although the queue has fewer. */
+    tries?: number;
     failed_step?: FailedStep;
     /** For the kind "wait", which has a request of its own. */
     waits?: Wait[];
@@ -32,14 +34,20 @@ export const DROP_RESULT: Verdict = {
 export const GIVE_BACK: Verdict = { kind: "give_back" };
 export const KEEP_PLACE: Verdict = { kind: "give_back", keep_place: true };
 
-export function failure(reason: string, { isLast, waitMs }: { isLast: boolean; waitMs?: number }): Verdict {
+interface Fate {
+    isLast: boolean;
+    waitMs?: number;
+    tries?: number;
+}
+
+export function failure(reason: string, { isLast, waitMs, tries }: Fate): Verdict {
     // The cut of the whole reason would take the end of a very long line.
     const line = reason.split("\n", 1).join();
     if (Buffer.byteLength(line) > REASON_HEAD_BYTES) {
         reason = `${shortLine(line)}\n${reason.slice(line.length + 1) || line}`;
     }
     if (isLast) return { kind: "reject", reason: cut(reason) };
-    return { kind: "release", reason: cut(reason), wait: waitMs === undefined ? undefined : duration(waitMs) };
+    return { kind: "release", reason: cut(reason), wait: waitMs === undefined ? undefined : duration(waitMs), tries };
 }
 
 export function acceptWith(result: string | undefined): Verdict {

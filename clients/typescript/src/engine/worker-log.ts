@@ -57,7 +57,7 @@ export class WorkerLog {
     lacksTries(job: Job): void {
         if (this.#shortOfTries.has(job.queue)) return;
         this.#shortOfTries.add(job.queue);
-        const news = `asks for more tries, but try ${job.attempt} is the last that its queue or subscription allows.`;
+        const news = "asks for more tries, but its queue or subscription runs each job only once.";
         this.#write("warn", `${subjectOf(job)} ${news} Raise those tries with ensure.`);
     }
 
