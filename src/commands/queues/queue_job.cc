@@ -13,6 +13,7 @@
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/job_json.h"
+#include "kafka_client/steps/delivery.h"
 #include "kafka_client/steps/parent_link.h"
 #include "kafka_client/steps/shown_steps.h"
 #include "kafka_client/steps/signals.h"
@@ -255,6 +256,8 @@ Outcome<void> run_job_wait(Io& io, Session& session, const JobOptions& options) 
 Outcome<void> run_job_signal(Io& io, Session& session, const JobOptions& options) {
   const auto named = one_named_job(session, options);
   if (!named) return unexpected(named.error());
+  if (auto offered = session.run(kafka_client::require_level_of_steps(session.client())); !offered)
+    return offered;
   const auto job =
       session.run(kafka_client::signal_job(session.client(), named->queue, named->name, options.signal),
                   "send the signal", "send the same signal again, which counts once");

@@ -1,9 +1,12 @@
 // The single jobs of a queue, and its figures.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
+#include "gateway/messages/job_to_add.h"
 #include "kafka_client/jobs/job_json.h"
+#include "kafka_client/steps/delivery.h"
 #include "kafka_client/steps/shown_steps.h"
 #include "kafka_client/steps/signals.h"
+#include "metadata/levels.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -162,7 +165,12 @@ Task<Answer> signal_queue_job(Call& call) {
   kafka_client::JobSignal signal{std::string(fields.text("name"))};
   if (fields.has("value")) signal.value = fields.text("value");
   co_await check_body(error);
-  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
+  // As for an add, this broker's own metadata spares the signal two requests.
+  const QueueToWrite known = co_await queue_to_write(*call.client, call.arguments[0], AddTarget::kQueue);
+  if (known.level < metadata::kLevelOfSteps) co_await kafka_client::require_level_of_steps(*call.client);
+  const kafka_client::Queue queue{call.arguments[0],
+                                  static_cast<std::int32_t>(known.topic->partitions.size()),
+                                  *known.settings->queue.rules};
   const kafka_client::SignalledJob job = co_await kafka_client::signal_job(*call.client, queue, name, signal);
   co_return Answer(kafka_client::signalled_json(job));
 }

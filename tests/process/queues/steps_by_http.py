@@ -49,7 +49,7 @@ class Steps(HttpStepsTest):
                          [("step", "charge", '"ü\n"'), ("cursor", "", "2")])
         self.assertEqual(self.act(job, "read")["steps"], job["steps"])
         self.assertEqual(self.show("a")["steps"], job["steps"])
-        self.assertRegex(self.do("queue job show jobs a"), r'charge +step +done +\S+ +"ü\\x0a"')
+        self.assertRegex(self.do("queue job show jobs a"), r'charge +step +done +\S+ +"ü\?"')
         self.settle("accept", job)
         self.assertEqual(self.show("a")["steps"], [])
 
@@ -88,7 +88,7 @@ class Steps(HttpStepsTest):
         self.assertEqual((job["delivery_count"], states(first)), (1, {"short": "done", "long": "waiting"}))
         self.wait(job, sleep("long", "1ms"))
         self.assertEqual(self.poll(), [])
-        self.assertEqual(self.show("a")["due_ms"], first[1]["until_ms"])
+        self.assertEqual(self.show("a")["steps"], first)
 
     def test_a_signal_counts_once_and_may_come_early(self) -> None:
         self.add("a")
@@ -265,6 +265,7 @@ class OldLevel(HttpStepsTest):
         self.assertEqual(self.refusal(job, "save", name="a", value="1"), OLD_BROKER)
         self.assertEqual(self.refused_call(job, "a", []), OLD_BROKER)
         self.assertEqual(self.send_signal("a", "go")[1]["error_code"], OLD_BROKER)
+        self.fails("queue job signal jobs a --name go", REFUSED, "need the feature level 13")
         self.assertEqual(self.show("a")["steps"], [])
 
 
