@@ -97,10 +97,12 @@ struct SiftedJobs {
   std::int64_t without_error = 0;  // as in a JobTally
 };
 
-// The brokers' filter lacks the state ready. So the request asks for unfinished jobs, and the caller drops the others.
-bool widen_ready_request(ListJobsRequest& request) {
-  if (request.state != ListJobsRequest::kReady) return false;
-  request.state = ListJobsRequest::kUnfinished;
+// Returns whether only ready jobs are chosen. The brokers' filter by key lacks that state, so such a request asks for
+// unfinished jobs, and the caller drops the others. Without a key, the leader passes the waiting jobs unread.
+Outcome<bool> prepare_walk(ListJobsRequest& request) {
+  if (request.state != ListJobsRequest::kReady)
+    return check_job_filter(request).transform([] { return false; });
+  if (request.key) request.state = ListJobsRequest::kUnfinished;
   return true;
 }
 
@@ -260,10 +262,9 @@ Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSe
 Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelection& selection,
                            JobTally& tally) {
   ListJobsRequest request = co_await request_of_selection(queue, selection);
-  const bool only_ready = widen_ready_request(request);
+  const bool only_ready = co_await prepare_walk(request);
   SelectionCursor next = co_await SelectionCursor::of(tally.cursor);
   const std::string action = fmt::format("count the jobs of the queue '{}'", queue.name);
-  co_await check_job_filter(request);
   request.only_counts = selection.text.is_empty() && !only_ready;
   request.jobs_max = ListJobsRequest::kJobsMax;
   request.value_bytes_max = 0;
@@ -296,13 +297,12 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
       .spares_locked = how == Steer::kCancel && request.state != ListJobsRequest::kUnfinished,
       .runs_followers = how == Steer::kRun && request.why == ListJobsResponse::Job::kBatch,
       .ends_waits = how == Steer::kRun && request.why >= ListJobsResponse::Job::kSleep};
-  const bool only_ready = widen_ready_request(request);
+  const bool only_ready = co_await prepare_walk(request);
   if (how == Steer::kRun && (only_ready || !can_be_run(selection.why.value_or(""))))
     co_await refuse(Code::kBadRequest,
                     fmt::format("Only a job that waits for {} can be run now.", kWaitsThatRun));
   SelectionCursor next = co_await SelectionCursor::of(sweep.cursor);
   const std::string action = fmt::format("find the jobs of the queue '{}'", queue.name);
-  co_await check_job_filter(request);
   request.value_bytes_max = 0;
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   bool has_locked = false;

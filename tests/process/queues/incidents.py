@@ -9,6 +9,7 @@ from urllib.parse import urlencode
 from _cluster import HANG_SECONDS, wait_until
 from _commands import NOT_FOUND, REFUSED, USAGE, CommandTest
 from _http import Http
+from _metrics import series
 
 JOBS = "/api/queues/q/jobs"
 ERROR = "ValueError: 找不到客户"
@@ -36,6 +37,23 @@ class Incidents(CommandTest):
             values += [job["value"] for job in page["jobs"]]
             cursor = page["cursor"]
         return values
+
+    def test_ready_jobs_are_cancelled_without_listing_the_crowd(self):
+        def lists():
+            return series([self.broker], "kontiki_requests_total").get('api="ListJobs"', 0)
+
+        self.start()
+        self.do("produce q --delay 1d", stdin="later\n" * CROWD)
+        self.send("q", *({"key": "a" if n < 3 else "b", "value": str(n)} for n in range(1500)))
+        before = lists()
+        self.assertEqual(self.ask("queue job count q --state ready")["count"], 1500)
+        self.assertEqual(lists() - before, 2)
+        self.assertEqual(self.ask("queue job cancel-all q --state ready --key a")["count"], 3)
+        before = lists()
+        self.assertEqual(self.http.post(f"{JOBS}/cancel-all", {"where": {"state": "ready"}})["count"], 1497)
+        self.assertEqual(lists() - before, 2)
+        counts = self.ask("queue describe q")
+        self.assertEqual((counts["ready"], counts["waiting"]), (0, CROWD))
 
     def test_retries_behind_a_crowd(self):
         self.start()
