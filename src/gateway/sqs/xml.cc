@@ -5,17 +5,34 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <pugixml.hpp>
 #include <utility>
 
 namespace kontiki::gateway::sqs {
 namespace {
 
+constexpr std::ptrdiff_t kXmlBlockBytes = 16;
+
 // The length of the character at the start of valid UTF-8 if XML cannot hold it, else 0.
 std::size_t forbidden_bytes(std::string_view text) {
   const auto byte = static_cast<unsigned char>(text.front());
   if (byte < 0x20) return byte == '\t' || byte == '\n' || byte == '\r' ? 0 : 1;
   return byte == 0xEF && (text.starts_with("\xEF\xBF\xBE") || text.starts_with("\xEF\xBF\xBF")) ? 3 : 0;
+}
+
+// Whether no forbidden character can begin in the next 16 bytes. The vector type makes that a few instructions.
+bool is_plain_block(const char* bytes) {
+  using Block [[gnu::vector_size(kXmlBlockBytes)]] = unsigned char;
+  Block block{};
+  std::memcpy(&block, bytes, sizeof block);
+  const auto doubts = std::bit_cast<std::array<std::uint64_t, 2>>((block < 0x20) | (block == 0xEF));
+  return (doubts[0] | doubts[1]) == 0;
 }
 
 std::string as_xml_text(std::string_view text) {
@@ -98,9 +115,11 @@ std::string text_of_document(const pugi::xml_document& document) {
 
 bool is_xml_text(std::string_view text) {
   const char* const end = text.data() + text.size();
-  for (const char* at = text.data(); at != end; ++at) {
-    const auto byte = static_cast<unsigned char>(*at);
-    if ((byte < 0x20 || byte == 0xEF) && forbidden_bytes({at, end}) > 0) return false;
+  for (const char* at = text.data(); at != end;) {
+    const char* const block_end = at + std::min(kXmlBlockBytes, end - at);
+    if (block_end - at == kXmlBlockBytes && is_plain_block(at)) at = block_end;
+    for (; at != block_end; ++at)
+      if (forbidden_bytes({at, end}) > 0) return false;
   }
   return is_utf8(text);
 }

@@ -77,6 +77,16 @@ TEST(SqsXmlTest, UsersTextStaysText) {
   for (const char* text : {"\x0B", "a\xEF\xBF\xBE", "\xED\xA0\x80", "\xEF"}) EXPECT_FALSE(is_xml_text(text));
 }
 
+TEST(SqsXmlTest, AForbiddenCharacterIsFoundAtEachPlaceOfALongText) {
+  const std::string plain(50, 'x');
+  for (std::size_t place = 0; place <= plain.size(); ++place) {
+    for (const char* text : {"\x1F", "\xEF\xBF\xBF"})
+      EXPECT_FALSE(is_xml_text(std::string(plain).insert(place, text))) << place;
+    for (const char* text : {"\n", "\xEF\xBF\xBD"})
+      EXPECT_TRUE(is_xml_text(std::string(plain).insert(place, text))) << place;
+  }
+}
+
 http::Request signed_post(const std::string& headers = "content-type;host;x-amz-date;x-amz-target;x-note") {
   http::Request request;
   request.method = "POST";
