@@ -49,7 +49,10 @@ class Queues:
         if kind == "event":
             self.servers.create_topic(name)
             self.http.must("PUT", f"/api/topics/{name}/subscriptions/all", {})
-            fill(self.servers, name, backlog, SMALL_BYTES)
+            if backlog >= SHARED_BACKLOG_MIN:
+                fill(self.servers, name, backlog, SMALL_BYTES)
+            else:
+                self.http.produce(name, ["x" * SMALL_BYTES] * backlog)
             return name
         rules = {"fifo": ("--ordered", "--unique-for", "5m"), "unique": ("--unique-until", "finished")}
         self.servers.create_queue(name, *rules.get(kind, ()))
