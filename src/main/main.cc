@@ -96,6 +96,15 @@ std::string version() {
   return cli::kVersion + (commit.empty() ? "" : " (" + commit + ")");
 }
 
+void add_all_commands(CLI::App& app, Command& selected) {
+  server::add_server_command(app, selected);
+  commands::add_client_commands({app, selected});
+  server::add_log_commands(app, selected);
+  server::add_recover_command(app, selected);
+  server::add_metrics_commands(app, selected);
+  commands::add_version_command({app, selected}, version());
+}
+
 // Whoever closes one of the three standard files would hand its number to the next file that is opened, and what is
 // printed with it. In its place stands one that cannot be used either.
 void hold_standard_files() {
@@ -115,12 +124,8 @@ int main(int argc, char** argv) {
   app.require_subcommand(1);
   app.set_version_flag("--version", "kontiki " + version());
   Command selected;
-  server::add_server_command(app, selected);
-  commands::add_client_commands({app, selected});
-  server::add_log_commands(app, selected);
-  server::add_recover_command(app, selected);
-  server::add_metrics_commands(app, selected);
-  commands::add_version_command({app, selected}, version());
+  // Declaring the flags of all commands takes longer than most commands do.
+  if (argc < 2 || !commands::add_client_command({app, selected}, argv[1])) add_all_commands(app, selected);
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {

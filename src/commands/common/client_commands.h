@@ -4,10 +4,13 @@
 #include "commands/terminal/shared.h"
 
 #include <string>
+#include <string_view>
 
 namespace kontiki::commands {
 
 void add_client_commands(Syntax kontiki);
+// Adds only the command with this name, and returns false if there is none.
+bool add_client_command(Syntax kontiki, std::string_view name);
 void add_version_command(Syntax kontiki, std::string version);
 
 // The parts of add_client_commands().
