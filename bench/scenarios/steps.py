@@ -18,6 +18,7 @@ DBOS, TEMPORAL, LOCAL = "DBOS", "Temporal", "Temporal, local activities"
 ADD = "from an add"
 DBOS_CONNECTIONS = 20
 PEER_WARMUP_SECONDS = 2.5
+TURN_SECONDS = 3  # A job of Temporal takes about a second.
 SLEEPERS = 1_000_000
 PARKING_SECONDS_MAX = 900
 # A broker gives unused memory back after ten seconds.
@@ -51,7 +52,8 @@ def peer_turns(sides: Sides, running: ExitStack, options: dict[str, Any]) -> dic
 def steps(bench: Any) -> Result:
     """Jobs of five steps beside DBOS and Temporal, and the time from a signal to its handler."""
     with library_sides(bench, (), with_other=False) as sides:
-        options: dict[str, Any] = {"script": SCRIPT, "workers": CONCURRENCY, "callers": CONCURRENCY}
+        options: dict[str, Any] = {"script": SCRIPT, "workers": CONCURRENCY, "callers": CONCURRENCY,
+                                   "seconds": TURN_SECONDS}
         with ExitStack() as running:
             turns = sides.endless((), kind="steps", **options) | peer_turns(sides, running, options)
             load = sides.measure("jobs of five steps, concurrency 64", turns, rate)
