@@ -40,7 +40,10 @@ def with_kontiki(work: Work) -> None:
 def with_celery(work: Work) -> None:
     import celery
     app = celery.Celery(broker=f"redis://{work.server}", task_acks_late=True, task_default_queue=work.queue)
-    job = app.task(name="job")(lambda data: work.count(data))
+
+    @app.task(name="job")
+    def job(data: str) -> None:
+        work.count(data)
     for _ in range(work.jobs):
         job.delay(DATA)
     app.worker_main(["worker", f"--pool={work.pool}", f"--concurrency={work.slots}", "--without-mingle",
