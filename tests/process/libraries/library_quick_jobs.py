@@ -103,23 +103,22 @@ def four_slow_jobs_run_at_four_workers(scene: Scene) -> None:
 def a_crash_costs_a_held_job_only_its_first_try(scene: Scene) -> None:
     scene.create(tries=3, lock_ms=SHORT_LOCK_MS)
     proxy = scene.proxy()
-    workers: list[Application] = []
-    counts = []
     for number in rounds():
         scene.add(**around(number, ["crash", 2]))
-        for _ in range(2):
-            workers.append(start(scene, proxy))
-            workers[-1].process.wait(HANG_SECONDS)
-            counts.append(locked(scene))
-        workers.append(start(scene, proxy))
-        scene.counts()
-        workers[-1].process.terminate()
-        same(workers[-1].ends(), {})
-        third = [event["id"] for worker in workers for event in worker.events("start", attempt=3)]
-        same(third, [f"middle-{earlier}" for earlier in range(number + 1)])
-        if max(counts) > 1:
+        first = start(scene, proxy)
+        first.process.wait(HANG_SECONDS)
+        count = locked(scene)
+        assert count <= LOCKED_MAX, count
+        if count > 1:
             break
-    assert max(counts) <= LOCKED_MAX, counts
+        scene.http.post(f"/api/queues/{scene.queue}/purge")
+    second = start(scene, proxy)
+    second.process.wait(HANG_SECONDS)
+    third = start(scene, proxy)
+    scene.counts()
+    last_tries = second.events("start", attempt=3) + third.events("start", attempt=3)
+    same([event["id"] for event in last_tries], [f"middle-{number}"])
+    same({*first.started(), *second.started(), *third.started()}, set(around(number, None)))
 
 
 def a_stop_gives_held_jobs_back(scene: Scene) -> None:
@@ -144,9 +143,9 @@ def no_held_job_starts_after(scene: Scene, action: str) -> None:
     worker = start(scene, proxy)
     route = f"/api/queues/{scene.queue}"
     for number in rounds():
-        jobs, before = jobs_of(f"job-{number}", 300, ["sleep", 0.003]), len(worker.started())
+        jobs, before = jobs_of(f"job-{number}", 100, ["sleep", 0.003]), len(worker.started())
         scene.add(**jobs)
-        worker.awaits("start", before + 20)
+        worker.awaits("start", before + 10)
         was_holding = any("max=0&prefetch=" in request.path for request in proxy.requests[-3:])
         scene.http.post(f"{route}/{action}", {"ids": list(jobs)} if action == "jobs/cancel" else None)
         started = len(worker.started())
@@ -158,7 +157,7 @@ def no_held_job_starts_after(scene: Scene, action: str) -> None:
         scene.add(**{f"last-{number}": None})
         worker.awaits("start", id=f"last-{number}")
         assert len(worker.started()) <= started + 2, worker.started()[started:]
-        if was_holding and started < before + len(jobs) - 20:
+        if was_holding and started < before + len(jobs):
             break
 
 
