@@ -91,11 +91,14 @@ Index StoreParts::droppable(const Log& log, const Retention& retention, std::int
 // Commands at the log's start take no offset, so they need no agreement.
 Index StoreParts::droppable_now(const Log& log, const Retention& retention, std::int64_t wall_ms,
                                 Index up_to) const {
-  up_to = std::min(up_to, retention.keep_entries_from - 1);
-  if (!retention.agreed_below) return droppable(log, retention, wall_ms, up_to);
   Retention agreed = retention;
-  agreed.keep_from = std::max(retention.below, std::min(retention.keep_from, log.start.next_offset));
-  return droppable(log, agreed, wall_ms, up_to);
+  if (retention.agreed_below)
+    agreed.keep_from = std::max(retention.below, std::min(retention.keep_from, log.start.next_offset));
+  const Index end = droppable(log, agreed, wall_ms, up_to);
+  if (end < retention.keep_entries_from) return end;
+  // The tail can be cut at any entry, but a segment goes only whole.
+  const Index last = retention.keep_entries_from - 1;
+  return log.tail.has(last) ? last : droppable(log, agreed, wall_ms, last);
 }
 
 Index StoreParts::droppable_as_counted(const Log& log, const Retention& retention, std::int64_t wall_ms,
