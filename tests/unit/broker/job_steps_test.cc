@@ -170,11 +170,11 @@ TEST_F(JobStepsTest, EachAcceptedSignalReachesItsHandler) {
 
 TEST_F(JobStepsTest, ANewLeaderWakesAParkedJobWhoseSignalIsCommitted) {
   let_wait(60, signal_within);
-  ASSERT_TRUE(is_parked(50) && is_parked(51));
-  ASSERT_EQ(signal(50, "now"), ErrorCode::kNone);
-  EXPECT_EQ(take().offset, 50);
-  ASSERT_EQ(signal(51, "then"), ErrorCode::kNone);
-  ASSERT_TRUE(table().due().contains(Offset(51)));
+  ASSERT_TRUE(is_parked(10) && is_parked(11));
+  ASSERT_EQ(signal(10, "now"), ErrorCode::kNone);
+  EXPECT_EQ(take().offset, 10);
+  ASSERT_EQ(signal(11, "then"), ErrorCode::kNone);
+  ASSERT_TRUE(table().due().contains(Offset(11)));
   restart_all();
   run(5);
   const Held job = take();
@@ -218,9 +218,9 @@ TEST_F(JobStepsTest, ARunEndsASleepAndTimesAWaitOut) {
   let_wait(40, nap_of);
   add();
   ASSERT_EQ(wait(take(), {signal_within(-1)}), ErrorCode::kNone);
-  ASSERT_TRUE(is_parked(30));
-  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {30, 40}}).changed, 0);
-  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {30, 40}, .ends_waits = true}).changed, 2);
+  ASSERT_TRUE(is_parked(10));
+  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {10, 40}}).changed, 0);
+  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {10, 40}, .ends_waits = true}).changed, 2);
   EXPECT_EQ(signal(40, "late"), ErrorCode::kDuplicateResource);
   const std::vector<Held> jobs = take_all();
   ASSERT_THAT(jobs, SizeIs(2));
@@ -232,7 +232,7 @@ TEST_F(JobStepsTest, ACancellationAndAPurgeTakeTheSteps) {
   let_wait(40, nap_of);
   add();
   const Held running = take();
-  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .cancels = true, .offsets = {30, 40}}).changed, 2);
+  EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .cancels = true, .offsets = {10, 40}}).changed, 2);
   EXPECT_EQ(save(running, step("charge", "1")), ErrorCode::kInvalidRecordState);
   EXPECT_EQ(signal(40, "v"), ErrorCode::kInvalidRecordState);
   EXPECT_EQ(table().waiting().all(), 39);
@@ -244,7 +244,7 @@ TEST_F(JobStepsTest, ACancellationAndAPurgeTakeTheSteps) {
 
 TEST_F(JobStepsTest, AWaitingJobKeepsItsKeyAndItsTtlRunsOn) {
   set_topic("queue.ordered", "true");
-  send({record("first", "x-opt-ttl", "10000"), record("second")});
+  send({record("first", "ttl", "10000"), record("second")});
   ASSERT_EQ(wait(take(), {nap_of(kHourMs)}), ErrorCode::kNone);
   EXPECT_THAT(take_all(), IsEmpty());
   run(12);
@@ -290,6 +290,29 @@ TEST_F(JobStepsTest, TheLimitsOfAJobCountStepsThatAreNotCommittedYet) {
   EXPECT_EQ(save(deep, step("further", "v")), ErrorCode::kMessageTooLarge);
   EXPECT_EQ(signal(deep.offset, "v"), ErrorCode::kMessageTooLarge);
   EXPECT_EQ(save(deep, step("", "2", StepKind::kCursor)), ErrorCode::kNone);
+}
+
+class StepsInLittleMemoryTest : public StepsFixture {
+ protected:
+  static World::Options with_little_memory() {
+    World::Options options = with_few_in_memory();
+    options.limits.state_bytes_max = 4096;
+    return options;
+  }
+  StepsInLittleMemoryTest() : StepsFixture(with_little_memory()) {}
+};
+
+TEST_F(StepsInLittleMemoryTest, ANewJobWaitsForRoomAndOneThatHasBegunGoesOn) {
+  add(2);
+  const Held begun = take(), fresh = take();
+  for (int i = 0; table().bytes() < 4096; ++i)
+    ASSERT_EQ(save(begun, step(std::to_string(i), "v")), ErrorCode::kNone);
+  run(1);
+  EXPECT_EQ(save(fresh, step("first", "v")), ErrorCode::kNotEnoughReplicas);
+  EXPECT_EQ(save(begun, step("last", "v")), ErrorCode::kNone);
+  say(VerdictKind::kAccept, begun);
+  run(5);
+  EXPECT_EQ(save(fresh, step("first", "v")), ErrorCode::kNone);
 }
 
 TEST(StepsAtAnOldLevel, AreRefusedAndNotOffered) {

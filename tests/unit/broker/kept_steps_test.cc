@@ -31,18 +31,29 @@ class KeptStepsTest : public StepsFixture {
       send({record(std::string(30'000, 'x'))});
       say(VerdictKind::kAccept, take());
     }
-    run(600);
+    const Offset end = host().partition().high_watermark();
+    await_on_all(
+        [&](const multiraft::Replica& replica) { return replica.log_start().next_offset + 3 >= end; });
+  }
+  void await_on_all(const std::function<bool(const multiraft::Replica&)>& holds) {
+    for (std::size_t i = 0; i < world.size(); ++i) {
+      const multiraft::Replica& replica = *world.host(i, "t", 0)->replica();
+      ASSERT_TRUE(world.wait([&] { return holds(replica); }, 600 * kSecond)) << i;
+    }
+  }
+  static bool is_segment(const std::string& path) {
+    return path.ends_with(".seg") || path.ends_with(".held");
   }
   bool is_in_a_segment(std::string_view text) {
     for (std::size_t i = 0; i < world.size(); ++i)
       for (const std::string& path : world.node(i).disk().files())
-        if (path.ends_with(".seg") && world.node(i).disk().contents(path)->text().contains(text)) return true;
+        if (is_segment(path) && world.node(i).disk().contents(path)->text().contains(text)) return true;
     return false;
   }
   static int damage_steps(sim::SimDisk& disk) {
     int flips = 0;
     for (const std::string& path : disk.files()) {
-      const auto at = path.ends_with(".seg") ? disk.contents(path)->text().find("<lost>") : std::string::npos;
+      const auto at = is_segment(path) ? disk.contents(path)->text().find("<lost>") : std::string::npos;
       if (at != std::string::npos && disk.flip_bit(path, at, 1)) ++flips;
     }
     return flips;
@@ -139,7 +150,7 @@ TEST_F(KeptStepsTest, AValueLeavesTheDiskAfterItsJobHasEnded) {
   work_off_others();
   ASSERT_TRUE(is_in_a_segment("<secret>"));
   ASSERT_EQ(say(VerdictKind::kAccept, ending), share::Ruling::kDone);
-  run(1800);
+  for (int i = 0; i < 120 && is_in_a_segment("<secret>"); ++i) run(10);
   EXPECT_FALSE(is_in_a_segment("<secret>"));
   ASSERT_EQ(signal(waiting.offset, "yes"), ErrorCode::kNone);
   EXPECT_THAT(read(take()), ElementsAre("large=200000 bytes", "go=yes"));
@@ -154,14 +165,15 @@ TEST_F(KeptStepsTest, RetentionOfEarlierJobsKeepsThoseOfARedrivenJob) {
           .call(kafka::RedriveDeadLettersRequest{.topic = kOut, .count_max = 1, .target_topic = ""}, 0);
   ASSERT_EQ(answer.count, 1);
   host().delete_records(Offset(8), world.sim().now_us() + 60 * kSecond, [](ErrorCode, Offset) {});
-  run(600);
-  ASSERT_EQ(host().replica()->log_start().next_offset, Offset(8));
+  await_on_all(
+      [](const multiraft::Replica& replica) { return replica.log_start().next_offset == Offset(8); });
   restart_all();
   run(5);
   EXPECT_THAT(read(take()), ElementsAre("charge=7"));
 }
 
 TEST_F(KeptStepsTest, ALostStepMakesADeadLetterThatSaysSo) {
+  set_topic("retention.finished.ms", "1000");
   add();
   const Held first = take();
   ASSERT_EQ(save(first, step("kept", "1")), ErrorCode::kNone);
