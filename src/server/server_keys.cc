@@ -244,7 +244,7 @@ std::vector<ServerKey> limit_keys() {
                  kBudgetDefault),
       number_key(
           {{"state.memory.bytes"}}, {kSize, 1 << 20, 1ll << 42}, KONTIKI_FIELD(limits.state_bytes_max),
-          "Memory for the unique ids, tokens, batches and delayed records of all partitions. Above it, new ones are refused.",
+          "Memory for the unique ids, tokens, batches, steps and delayed records of all partitions. Above it, new ones are refused.",
           "a quarter of the memory"),
       number_key({{"mirror.memory.bytes"}}, {kSize, 1 << 20, kIntMax}, KONTIKI_FIELD(mirror_memory_bytes),
                  "Memory for the messages that mirrors have fetched and not written yet."),

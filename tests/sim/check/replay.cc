@@ -73,6 +73,7 @@ std::optional<FoundLog> found_log(storage::Store& store, LogId log_id, std::stri
 
 std::string replay_partition(const FoundLog& log, const partition::Partition& live) {
   if (std::string broken = live.batches().broken_invariant(); !broken.empty()) return broken;
+  if (std::string broken = live.steps().broken_invariant(); !broken.empty()) return broken;
   return replay<partition::Partition>(
       log, live.applied(), [&](const partition::Partition& rebuilt) { return rebuilt.same_state(live); });
 }
