@@ -174,7 +174,8 @@ class Pipeline(WithSteps):
     def take_children(self):
         """It returns the same ones until they are answered."""
         if not self.held_children:
-            status, answer = self.user.http.ask("POST", f"/queues/{self.children}/{self.children}/take?max=1000&wait=0s")
+            path = f"/queues/{self.children}/{self.children}/take?max=1000&wait=0s"
+            status, answer = self.user.http.ask("POST", path)
             if status not in (200, 503):
                 raise Refused(f"status {status}: {answer}")
             self.held_children = answer.get("messages", [])

@@ -1,8 +1,8 @@
 """A base for tests that carry jobs with steps and children from one cluster to another. It works by HTTP."""
 import json
 from collections.abc import Iterable
-from http.client import HTTPConnection
 from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPConnection
 from typing import Any
 
 from _cluster import HANG_SECONDS, Broker, wait_until
@@ -61,8 +61,9 @@ class StepSites(MirrorTest):
         def send(jobs: list[Job]) -> None:
             connection = HTTPConnection(self.http.address, timeout=HANG_SECONDS)
             for job in jobs:
-                connection.request("POST", f"/queues/{queue}/steps", json.dumps(
-                    {"receipt": job["receipt"], "action": "wait", "for": [{"kind": "sleep", "name": "nap", "time": time}]}))
+                sleep = {"kind": "sleep", "name": "nap", "time": time}
+                connection.request("POST", f"/queues/{queue}/steps",
+                                   json.dumps({"receipt": job["receipt"], "action": "wait", "for": [sleep]}))
                 answer = connection.getresponse()
                 self.assertEqual((answer.status, json.load(answer)), (200, {}))
             connection.close()

@@ -1,4 +1,4 @@
-"""A sleep of 30 days ends at its time, whatever happens meanwhile. The steps of a job stay on disk as long as the job."""
+"""A sleep of 30 days ends at its time, whatever happens meanwhile. Steps stay on disk as long as their job."""
 import unittest
 from contextlib import suppress
 

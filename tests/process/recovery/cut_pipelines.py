@@ -1,7 +1,7 @@
 """A way back cuts the logs of parents and of their children at different moments. Every parent still ends.
 
-Each pipeline is at one of its stages when its parent's log is cut, and at another when its children's log is cut. The first
-cut takes the parents of one pair of queues and the children of the other, so all pairs of stages occur.
+Each pipeline is at one of its stages when its parent's log is cut, and at another when its children's log is cut.
+The first cut takes the parents of one pair of queues and the children of the other, so all pairs of stages occur.
 """
 import itertools
 import unittest
@@ -13,7 +13,7 @@ from _stepped_clock import MINUTE, SteppedClock
 
 ADDED, CALLED, WAITS, HAS_ONE_RESULT, HAS_BOTH_RESULTS, ACCEPTED = STAGES = range(6)
 # The values are the stages at the first cut and at the second.
-PIPELINES = {f"{first}-{second}": (first, second) for first, second in itertools.combinations_with_replacement(STAGES, 2)}
+PIPELINES = {f"{one}-{two}": (one, two) for one, two in itertools.combinations_with_replacement(STAGES, 2)}
 CHILDREN_OF = {"early": "late-children", "late": "early-children"}
 CUTS = ("early", "early-children"), ("late", "late-children")
 
@@ -86,7 +86,8 @@ class CutPipelines(StepSites):
             return not any(any(self.counts(queue)) for queue in itertools.chain(*CUTS))
         wait_until("no job is left", work, HANG_SECONDS)
         for number, (queue, _) in enumerate(CUTS):
-            self.assertCountEqual(ended[queue], [name for name, stages in PIPELINES.items() if stages[number] < ACCEPTED])
+            self.assertCountEqual(ended[queue],
+                                  [name for name, stages in PIPELINES.items() if stages[number] < ACCEPTED])
 
     def chosen(self, number: int) -> str:
         return " ".join(f"--topic {queue}" for queue in CUTS[number])
@@ -163,7 +164,7 @@ class CutPipelines(StepSites):
         self.run_until_both_cuts(stop)
         for broker in brokers[:2]:
             broker.kill()
-        self.kontiki("recover", *(word for one in survivors for word in ("--data", str(one.data))), "--abandon", "--yes")
+        self.kontiki("recover", *(f"--data={one.data}" for one in survivors), "--abandon", "--yes")
         self.start(survivors)
         # A queue remembers a reported child for two minutes, and drops a parent's second add of it meanwhile.
         clock.step(*[2 * MINUTE] * 3)
