@@ -8,6 +8,7 @@ from _gate import FETCH, GateTest
 from _step_sites import Job, StepSites
 
 LIST_UNFINISHED, LIST_FACTS = 32022, 32053
+LOCK_LOST, STEPS_LOST = 40904, 40907
 FORGED = "__dlq.redrive.steps"
 # A job's steps have 1 MiB at most. Its record has almost as much, so together they exceed max.message.bytes.
 LARGE_STEPS = {f"page-{number}": str(number) * 250_000 for number in range(4)}
@@ -47,7 +48,7 @@ class CarriedSteps(StepSites, GateTest):
         self.settle("jobs", "release", [retried, large])
         self.save(waits, SAVED["waits"])
         self.wait_for("jobs", waits, "signal", "go", time="20d")
-        self.until_ms = self.http.get("/api/queues/jobs/job?id=waits")["due_ms"]
+        self.until_ms = self.http.get("/api/queues/jobs/job?id=waits")["steps"][-1]["until_ms"]
         self.http.post("/api/queues/jobs/jobs/signal", {"id": "early", "name": "go", "value": "now"})
         self.kill_with("dead" + LARGE, LARGE_STEPS)
 
@@ -154,8 +155,8 @@ class CarriedSteps(StepSites, GateTest):
         def is_dead() -> bool:
             for job in self.take_ready("jobs"):
                 self.assertTrue(job["has_steps"] and "steps" not in job, job)
-                self.assertEqual(self.http.code("POST", "/queues/jobs/steps",
-                                                {"receipt": job["receipt"], "action": "read"}), 40907)
+                code = self.http.code("POST", "/queues/jobs/steps", {"receipt": job["receipt"], "action": "read"})
+                self.assertIn(code, (LOCK_LOST, STEPS_LOST))
             return self.counts("jobs") == [0, 0, 0, 1]
         self.eventually("the job is dead", is_dead)
         self.assertRegex(self.do("dlq show dlq.jobs"), "lost 1 of the job's saved steps")

@@ -62,7 +62,7 @@ class LongSleeps(StepSites):
 
     def test_cleaning_parking_a_restore_and_a_promotion(self) -> None:
         self.put_to_sleep("sleeper")
-        until_ms = self.http.get("/api/queues/jobs/job?id=sleeper")["due_ms"]
+        until_ms = self.http.get("/api/queues/jobs/job?id=sleeper")["steps"][-1]["until_ms"]
         self.do("produce jobs", stdin="neighbour\n" * NEIGHBOURS)
         for _ in range(NEIGHBOURS // 1000):
             self.settle("jobs", "release?wait=20d", self.take_ready("jobs", "20s"))

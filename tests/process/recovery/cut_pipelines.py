@@ -65,7 +65,7 @@ class CutPipelines(StepSites):
                                           if (ADDED, *stages)[number] < stage <= stages[number]])
             cut(number)
 
-    def assert_every_parent_ends(self) -> None:
+    def assert_every_parent_ends(self, clock: SteppedClock | None = None) -> None:
         ended: dict[str, list[str]] = {queue: [] for queue in CHILDREN_OF}
 
         def work() -> bool:
@@ -83,7 +83,11 @@ class CutPipelines(StepSites):
                     # A child whose parent knows nothing of it may be cancelled meanwhile.
                     self.http.ask("POST", f"/queues/{children}/{children}/accept",
                                   {"receipts": [{"receipt": job["receipt"], "result": job["value"].upper()}]})
-            return not any(any(self.counts(queue)) for queue in itertools.chain(*CUTS))
+            counts = [self.counts(queue) for queue in itertools.chain(*CUTS)]
+            # A queue remembers a reported child until two minutes after its siblings, and drops a second add meanwhile.
+            if clock and not any(ready for ready, *_ in counts):
+                clock.step(MINUTE)
+            return not any(map(any, counts))
         wait_until("no job is left", work, HANG_SECONDS)
         for number, (queue, _) in enumerate(CUTS):
             self.assertCountEqual(ended[queue],
@@ -125,7 +129,7 @@ class CutPipelines(StepSites):
             self.go_to(target)
             for queue in CUTS[number]:
                 self.await_copy(queue)
-            self.do("mirror promote old --topics", f"(dlq[.])?{CUTS[number][0]}(-children)?")
+            self.do("mirror promote old --topics", f"(dlq[.]|results[.])?{CUTS[number][0]}(-children)?")
             self.go_to(source)
         self.go_to(source)
         self.run_until_both_cuts(promote)
@@ -166,10 +170,8 @@ class CutPipelines(StepSites):
             broker.kill()
         self.kontiki("recover", *(f"--data={one.data}" for one in survivors), "--abandon", "--yes")
         self.start(survivors)
-        # A queue remembers a reported child for two minutes, and drops a parent's second add of it meanwhile.
-        clock.step(*[2 * MINUTE] * 3)
         self.go_to(*survivors)
-        self.assert_every_parent_ends()
+        self.assert_every_parent_ends(clock)
 
 
 if __name__ == "__main__":

@@ -90,12 +90,12 @@ void StepWorker::take() {
 template <class Request, class Done>
 void StepWorker::ask(const std::string& topic, std::int32_t partition, Request request, Done done,
                      int tries) {
-  constexpr std::int64_t kAgainUs = 200'000;
+  constexpr std::int64_t kAskAgainUs = 200'000;
   constexpr std::int16_t kVersion = std::is_same_v<Request, kafka::ProduceRequest> ? 9 : 0;
   if (tries == 0) return take_later();
   const auto again = [=, this] {
     client_.refresh([] {});
-    client_.executor().schedule(kAgainUs, [=, this] { ask(topic, partition, request, done, tries - 1); });
+    client_.executor().schedule(kAskAgainUs, [=, this] { ask(topic, partition, request, done, tries - 1); });
   };
   Wire* wire = client_.wire_to(client_.place(topic, partition).leader);
   if (wire == nullptr) return again();
