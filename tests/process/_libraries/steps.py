@@ -205,11 +205,14 @@ def a_waiting_job_keeps_its_key_and_its_ttl_runs_on(stage):
 def the_first_call_fixes_the_end_of_a_wait(stage):
     job = stage.run(["together", ["either", "mended", ["sleep", "long", 0], ["sleep", "long", 30 * DAY]],
                      ["wait_for", "poke"]], ["note", "end"])
-    ends = stage.shown(job, state="waiting")["due_ms"]
+
+    def end_of_sleep(**fields):
+        return next(one["until_ms"] for one in stage.shown(job, **fields)["steps"] if one["name"] == "long")
+    ends = end_of_sleep(state="waiting")
     assert abs(ends / 1000 - time.time() - 30 * DAY) < 600, ends
     stage.open("mended")
     stage.signal(job, "poke", None)
-    same((stage.shown(job, state="waiting", why="sleep")["due_ms"], stage.ran()), (ends, []))
+    same((end_of_sleep(state="waiting", why="sleep"), stage.ran()), (ends, []))
     stage.time_out(job)
     stage.result(job)
 
@@ -222,12 +225,13 @@ def waits_end_by_the_clock_and_each_delivery_has_its_own_timeout(stage):
 
 
 def each_waking_costs_a_delivery_of_the_rate(stage):
-    queue = stage.declare(rate="2/h")
+    queue = stage.declare(rate="1/h")
     stage.serve(queue)
-    job = stage.run(["note", "top"], ["sleep", "a", 0], ["sleep", "b", 0], queue=queue)
-    until("the rate holds the job", lambda: stage.ask("describe", queue=queue)["limited_by"] == "rate"
-          and len(stage.shown(job)["steps"]) == 2)
-    same((stage.shown(job)["state"], stage.ran()), ("ready", ["top", "top"]))
+    job = stage.run(["note", "top"], ["sleep", "nap", 0], queue=queue)
+    stage.has_run("top")
+    stage.shown(job, state="ready")
+    until("the rate holds the job", lambda: stage.ask("describe", queue=queue)["limited_by"] == "rate")
+    same(stage.ran(), ["top"])
 
 
 def a_stop_gives_the_job_back_at_its_next_step(stage):
@@ -270,6 +274,14 @@ def only_the_holder_of_the_lock_saves(stage):
     same(stage.shown(job, state="waiting", why="sleep")["steps"][0]["value"], "second")
 
 
+def a_job_that_is_cancelled_before_its_wait_frees_its_key(stage):
+    first = stage.run(["note", "held"], ["hold", "first"], ["wait_for", "never"], queue="keyed", key="bob")
+    stage.has_run("held")
+    same(stage.ask("cancel", first[1], queue="keyed"), True)
+    stage.open("first")
+    stage.result(stage.run(step("next"), queue="keyed", key="bob"))
+
+
 def lost_answers_and_refusals_repeat_no_step(stage):
     queue, proxy = stage.declare(tries=1), stage.proxy()
     fates = iter([CUT_ANSWER, 503, None] * 5)
@@ -301,5 +313,6 @@ WITH_BROKERS = (
     a_waiting_job_keeps_its_key_and_its_ttl_runs_on, the_first_call_fixes_the_end_of_a_wait,
     waits_end_by_the_clock_and_each_delivery_has_its_own_timeout, each_waking_costs_a_delivery_of_the_rate,
     a_stop_gives_the_job_back_at_its_next_step, only_the_holder_of_the_lock_saves,
+    a_job_that_is_cancelled_before_its_wait_frees_its_key,
     lost_answers_and_refusals_repeat_no_step, a_wait_that_is_refused_rejects_the_job,
 )

@@ -13,7 +13,7 @@ from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import Ask, Reply, Routes, batches
-from .verdict import Verdict, failure, without_result
+from .verdict import GIVE_BACK, Verdict, failure, without_result
 
 REQUESTS_USUAL = 2
 SLOW_SECONDS = 0.05
@@ -111,8 +111,9 @@ class Settler:
                     self.reporter.report(error, lease, rejection := failure(str(error), is_last=True))
                     self._failed.append(Entry(lease, rejection))
                     continue
-                if error.code == NOT_HOLDER:  # an earlier attempt may have given the job back
-                    error = None
+                if error.code == NOT_HOLDER:  # a cancelled job stays locked until its verdict
+                    self._failed.append(Entry(lease, GIVE_BACK))
+                    continue
             if error is not None and error.status in (400, 413):  # such as by a proxy's bound
                 if simpler := verdict if len(entries) > 1 else self._without_result(lease, verdict, error):
                     self._failed.append(Entry(lease, simpler, goes_alone=True))

@@ -6,7 +6,7 @@ import { batchesBy, type Batch } from "./batches.js";
 import type { Lease } from "./lease.js";
 import type { Reporter } from "./reporter.js";
 import type { Ask, Decision, Reply, Routes } from "./routes.js";
-import { ACCEPT, acceptWithoutResult, failure, type Verdict } from "./verdict.js";
+import { ACCEPT, acceptWithoutResult, failure, GIVE_BACK, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
 const SLOW_MS = 50;
@@ -86,6 +86,9 @@ export class Settler {
             if (error && verdict.kind === "wait" && isRefusal(error)) {
                 this.reporter.report(error, lease);
                 this.#failed.push({ ...entry, verdict: failure(error.message, { isLast: true }) });
+            } else if (verdict.kind === "wait" && error?.code === NOT_HOLDER) {
+                // A cancelled job stays locked until its verdict.
+                this.#failed.push({ ...entry, verdict: GIVE_BACK });
             } else if (isAboutBody(error) && entries.length > 1) {
                 this.#failed.push({ ...entry, needsOwnRequest: true });
             } else if (error && isAboutBody(error) && (verdict.result ?? verdict.result_error)) {
@@ -94,8 +97,7 @@ export class Settler {
                 this.reporter.reportRepeated(error);
                 this.#failed.push({ ...entry, timeoutMs: Math.min(2 * timeoutMs, TIMEOUT_MS_MAX) });
             } else {
-                // An earlier attempt of a wait may have given the job back.
-                if (error && !lease.abortVerdict && error.code !== NOT_HOLDER) this.reporter.report(error, lease);
+                if (error && !lease.abortVerdict) this.reporter.report(error, lease);
                 lease.isAccepted = verdict.kind === "accept" && !error && !reply.cancelled?.includes(lease.receipt);
                 settled.push(lease);
             }
