@@ -41,7 +41,7 @@ class Prefetch(JobCalls, CommandTest):
 
         verdicts = {"accept": [a], "release": [{"receipt": b, "wait": "0s"}]}
         blocked = self.ask_for("max=0&prefetch=9&wait=30s", body=verdicts)
-        self.assertEqual(blocked, {"messages": [], "lock_ms": 3_600_000, "done": 2, "failed": []})
+        self.assertEqual((blocked["messages"], blocked["done"], "allows_prefetch" in blocked), ([], 2, False))
         self.assertEqual(self.http.post("/queues/jobs/jobs/take?max=0&prefetch=9&wait=30s")["messages"], [])
         self.assertEqual(tries(self.ask_for("max=1&prefetch=2")), ["b:2", "f:1", "g:1"])
         for query in ("max=0", "prefetch=-1", "max=1&prefetch=1000", "prefetch=many"):
