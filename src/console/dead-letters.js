@@ -28,11 +28,12 @@ export function handleLetters(topic, way, title, choice, done) {
       filterFacts(choice),
       h("p", {}, effect),
       way === "redrive" && checkbox("with_expired", "Also run the jobs whose time to live is over"),
+      way === "redrive" && checkbox("from_start", "Start from the top: drop saved steps, and run them again"),
     ],
     action: verb,
     destroys: way === "drop",
-    change: async ({ with_expired }, progress) => {
-      const body = { ...choice, with_expired: with_expired === undefined ? undefined : true };
+    change: async ({ with_expired, from_start }, progress) => {
+      const body = { ...choice, with_expired: with_expired && true, from_start: from_start && true };
       const warnings = new Set();
       for (let total = 0, left = 0, { ranges } = choice; ;) {
         /** @type {Handled} */

@@ -34,7 +34,7 @@ async function change(verb, past, jobs) {
 /** @type {JobChange} */
 const RUN = {
   text: "Run now",
-  fits: ({ why }) => why === "delay" || why === "backoff" || why === "batch",
+  fits: ({ why }) => why === "delay" || why === "backoff" || why === "batch" || why === "sleep",
   make: (jobs, done) => {
     const run = () => change("run", "due now", jobs);
     const followers = jobs.filter(({ why }) => why === "batch").length;
@@ -55,6 +55,21 @@ const RUN = {
       done,
     });
   },
+};
+
+/** @type {JobChange} */
+const TIME_OUT = {
+  text: "Time out",
+  fits: ({ why }) => why === "signal",
+  make: (jobs, done) =>
+    ask({
+      title: ["Time out the wait of ", ...wordsFor(jobs)],
+      fields: [h("p", {}, "The job goes on as if its signal had not come in time. It fails unless it handles that.")],
+      action: "Time out",
+      destroys: true,
+      change: () => change("run", "due now", jobs),
+      done,
+    }),
 };
 
 /** @type {JobChange} */
@@ -93,6 +108,8 @@ const CANCEL = {
           "A cancelled job is not delivered again, and gets no dead letter. This cannot be undone.",
           jobs.some(({ state }) => state === "locked") && " A worker that has it may still finish it.",
           jobs.some(({ batch }) => batch) && ` ${CANCELLED_MEMBER}`,
+          jobs.some(({ why }) => why === "children") && " Its unfinished children are cancelled too.",
+          jobs.some(({ parent }) => parent) && " A cancelled child makes the call of its parent fail.",
         ),
       ],
       action: jobs.length === 1 ? "Cancel the job" : "Cancel the jobs",
@@ -122,6 +139,7 @@ export function allowedChanges(onLetters) {
     !session.read_only && own?.includes(name) !== false;
   return [
     may("send") && RUN,
+    may("send") && TIME_OUT,
     may("send") && UNLOCK,
     may("cancel-waiting") && CANCEL,
     may("send") && may("finish-letters", onLetters) && letterChange("Redrive", "redrive"),

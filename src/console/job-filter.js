@@ -36,12 +36,19 @@ const WAITS = [
   ["key-limit", "the limit of its key"],
   ["transaction", "a transaction"],
   ["batch", "a batch"],
+  ["sleep", "the end of a sleep"],
+  ["signal", "a signal"],
+  ["children", "its children"],
 ];
 export const SKIPPED_WAIT =
   "A follower that you run skips the wait for its batch. It starts even if members are unfinished or have failed.";
 export const CANCELLED_MEMBER = "A cancelled member counts as failed in its batch.";
 const SWEEPS = {
-  run: { verb: "Run", past: "due now", effect: "Their delays and back-offs end. Order, pause and limits still hold." },
+  run: {
+    verb: "Run",
+    past: "due now",
+    effect: "Their delays, back-offs and sleeps end. Order, pause and limits still hold.",
+  },
   cancel: {
     verb: "Cancel",
     past: "cancelled",
@@ -195,7 +202,7 @@ export function sweepButton(text, ...what) {
 /** The buttons for all jobs of a list. @param {string} queue @param {Filter} filter @param {() => void} done */
 export function sweepButtons(queue, filter, done) {
   // Only a filter by this reason runs followers.
-  const canRun = filter.state === "retrying" || ["delay", "backoff", "batch"].includes(filter.why ?? "");
+  const canRun = filter.state === "retrying" || ["delay", "backoff", "batch", "sleep"].includes(filter.why ?? "");
   return (
     isNarrowed(filter) && [
       canRun && sweepButton("Run all of these now", queue, "run", filter, done),

@@ -13,7 +13,7 @@ import { findJob, lockOf, nameOf, openDeadJob, outcomeOf, priorityOf, stateOf, t
 import { cursorPager } from "./list.js";
 import { lineOf } from "./message-view.js";
 import { explain, routes, toast } from "./page.js";
-import { actions, button, muted, named, notice, table } from "./widgets.js";
+import { actions, button, link, muted, named, notice, table } from "./widgets.js";
 
 /** @import {Job, Queue} from "#api" */
 /** @import {JobPage, Place} from "./job-pages.js" */
@@ -31,7 +31,7 @@ const STATES = {
     { title: "Locked by", kind: "wide", cell: (job) => h("div", {}, lockOf(job), progressOf(job, false)) },
   ],
   waiting: [
-    "These jobs wait for a time, for their key, or for a batch.",
+    "These jobs wait for a time, their key, a batch, a signal or their children.",
     { title: "Waits for", kind: "wide", cell: waitOf },
   ],
   retrying: [
@@ -79,12 +79,20 @@ function jobCell(job) {
     event.preventDefault();
     openDeadJob(job, job.letter).catch((error) => toast(explain(error)));
   };
+  const { parent } = job;
   const title = job.id ?? "Partition and offset";
   return [
     job.name && h("div", { title: job.name }, h("strong", {}, named(job.name))),
     h("a", { href: routes.job(job.topic, job), class: "row-link", title, onclick }, named(nameOf(job))),
     job.key !== null && h("div", { class: "muted" }, h("small", {}, "key "), lineOf(job, 0)),
     job.priority && h("div", { class: "muted" }, h("small", {}, "priority "), priorityOf(job)),
+    parent &&
+      h(
+        "div",
+        { class: "muted" },
+        h("small", {}, "child of "),
+        link(routes.job(parent.queue, parent), `${parent.queue} ${parent.partition}:${parent.offset}`),
+      ),
     ...batchLines(job),
   ];
 }

@@ -5,7 +5,7 @@ import { fetchMessage } from "./downloads.js";
 import { count, duration, localTime, zone } from "./format.js";
 import { showMessage } from "./message-view.js";
 import { routes } from "./page.js";
-import { badge, muted } from "./widgets.js";
+import { badge, link, muted, named } from "./widgets.js";
 
 /** @import {Job, Queue} from "#api" */
 /** @import {Child} from "./dom.js" */
@@ -28,7 +28,7 @@ const WAITS = {
 export const nameOf = ({ id, partition, offset }) => id ?? `${partition}:${offset}`;
 
 /** Such as "for 5 min" and "until 18:30:00". A time that is not today has its date. @param {number} ms */
-function until(ms) {
+export function until(ms) {
   const [full, now] = [localTime(ms).slice(0, 19), Date.now()];
   const shown = full.startsWith(localTime(now).slice(0, 10)) ? full.slice(11) : full;
   const left = ms - now < 1000 ? "ends now" : `for ${duration(Math.round((ms - now) / 1000) * 1000)}`;
@@ -43,6 +43,16 @@ export function waitOf({ why, due_ms }) {
     badge(why === "backoff" ? "warn" : "plain", cause),
     " ",
     due_ms === null ? h("small", { class: "until muted" }, end) : until(due_ms),
+  ];
+}
+
+/** The job that has called this one. @param {Job} job @returns {Child} */
+export function parentOf({ parent }) {
+  if (!parent) return null;
+  const { queue, partition, offset, step, index } = parent;
+  return [
+    link(routes.job(queue, { partition, offset }), `${queue} ${partition}:${offset}`),
+    muted(`, as child ${count(index)} of the call `, named(step)),
   ];
 }
 

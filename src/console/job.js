@@ -6,9 +6,10 @@ import { duration, localTime, zone } from "./format.js";
 import { allowedChanges, jobButtons } from "./job-changes.js";
 import { progressOf, resultSection } from "./job-reports.js";
 import { timelineSection } from "./job-timeline.js";
-import { lockOf, nameOf, priorityOf, stateOf, triesOf, waitOf } from "./job-view.js";
+import { lockOf, nameOf, parentOf, priorityOf, stateOf, triesOf, waitOf } from "./job-view.js";
 import { contentSections } from "./message-view.js";
 import { routes } from "./page.js";
+import { StepTree } from "./step-tree.js";
 import { actions, copyButton, facts, heading, muted, named, section } from "./widgets.js";
 
 /** @import {Job, Queue} from "#api" */
@@ -22,6 +23,7 @@ function jobFacts(job, queue, batches) {
     ["Name", job.name && named(job.name)],
     ["Priority", priorityOf(job)],
     ["Waits for", waitOf(job)],
+    ["Parent", parentOf(job)],
     ...batches,
     ["Locked by", job.worker !== null && lockOf({ ...job, outcome: null })],
     ["Progress", progressOf(job, true)],
@@ -56,12 +58,14 @@ export function show(page) {
   /** @type {Queue | undefined} */
   let queue;
   let shownPlace = "";
+  const tree = new StepTree(() => refresh());
   const refresh = page.poll(async (signal) => {
     /** @type {Job} */
     const job = await get(queuePath(name, "/job"), { id, partition, offset }, signal);
     queue ??= /** @type {Queue} */ (await get(queuePath(name), {}, signal));
     const changes = allowedChanges(job.letter ? await rightsOn({ topic: job.letter.topic }, signal) : []);
     const batches = await batchFacts(job, signal);
+    const steps = await tree.load(job, signal);
     signal.throwIfAborted();
     drawHead(`Job ${nameOf(job)}`, jobButtons(changes, [job], refresh));
     document.title = `Job ${nameOf(job)} · Kontiki`;
@@ -79,6 +83,7 @@ export function show(page) {
         ),
         timelineSection(job),
       ),
+      steps,
       job.trace && section("Trace", copyButton(job.trace), h("pre", {}, job.trace.replaceAll("\r\n", "\n"))),
     );
     // The content stays, so that a poll does not undo "Show hex".

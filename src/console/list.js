@@ -13,7 +13,7 @@ const ROWS = 100;
 const TYPING_MS = 200;
 
 /** @param {string} text @param {boolean} disabled @param {() => void} onclick */
-const turnButton = (text, disabled, onclick) =>
+export const turnButton = (text, disabled, onclick) =>
   h("button", { type: "button", class: "small", disabled, onclick }, text);
 
 /**

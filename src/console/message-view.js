@@ -16,7 +16,7 @@ const CHARACTER_BYTES_MAX = 4; // the broker cuts between two characters
 const HEADERS_SHOWN_MAX = 200;
 
 /** The beginning of a payload, on one line. @param {Payload} payload */
-function oneLine({ kind, label, text, bytes: raw }) {
+export function oneLine({ kind, label, text, bytes: raw }) {
   if (raw.length === 0 && text === "") return muted(kind === "null" ? "null" : "empty");
   if (kind === "binary") {
     return [badge("plain", label), " ", h("code", { class: "muted" }, hex(raw.subarray(0, LINE_CHARACTERS / 4)))];
@@ -25,7 +25,7 @@ function oneLine({ kind, label, text, bytes: raw }) {
 }
 
 /** @param {Payload} payload @param {boolean} asHex */
-function inFull({ kind, text, bytes: raw }, asHex) {
+export function inFull({ kind, text, bytes: raw }, asHex) {
   if (asHex) return h("pre", { class: "unwrapped", tabindex: 0 }, hexDump(raw.subarray(0, SHOWN_BYTES_MAX)));
   if (kind !== "json" || Math.max(raw.length, text.length) > SHOWN_BYTES_MAX) {
     return h("pre", {}, text.slice(0, SHOWN_BYTES_MAX));

@@ -84,11 +84,17 @@ function tabLink({ href, title, amount, note, tone }, isCurrent, open) {
  * @param {(filter: Filter) => void} choose @param {BatchList} batches
  */
 function countTabs(queue, finished, current, choose, batches) {
-  const { name, delayed, followers } = queue;
+  const { name, delayed, followers, sleeping, awaiting_signal, awaiting_children } = queue;
   /** @type {Partial<Record<State, string | false>>} */
   const notes = {
     ready: !!queue.ready && `oldest ${duration(queue.oldest_ready_ms)}`,
-    waiting: [delayed && `${count(delayed)} delayed`, followers && plural(followers, "follower")]
+    waiting: [
+      delayed && `${count(delayed)} delayed`,
+      followers && plural(followers, "follower"),
+      sleeping && `${count(sleeping)} sleeping`,
+      awaiting_signal && `${count(awaiting_signal)} for a signal`,
+      awaiting_children && `${count(awaiting_children)} for children`,
+    ]
       .filter(Boolean)
       .join(",\n"),
     retrying: !!queue.retrying && "of the waiting",
