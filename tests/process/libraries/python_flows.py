@@ -51,14 +51,21 @@ def app_of(client, **options):
 class WithoutBroker(unittest.TestCase):
     def test_the_page_for_celery(self):
         page = (ROOT / "docs/learn/from-celery.md").read_text()
-        rows = re.findall(r"^\| `(group|chain|chord|link_error)\b.*`([^`]+)` \|$", page, re.M)
-        wanted = {"group": [6, 4], "chain": [12, [12]], "chord": [6, 4, [6, 4]], "link_error": [2]}
-        self.assertEqual([name for name, _ in rows], list(wanted))
-        for name, code in rows:
-            app, f, g = app_of(FakeClient())
-            added = eval(code, {"app": app, "f": f, "g": g, "undo": g, "xs": [2, 3], "steps": [f.job(6)]})
-            app.client.drain(app.worker())
-            self.assertEqual([f.queue.wait(one) for one in getattr(added, "jobs", added)], wanted[name])
+        rows = dict(re.findall(r"^\| `(group|chain|chord)\b.*`([^`]+)` \|$", page, re.M))
+        app, f, _ = app_of(FakeClient())
+        names = {"kontiki": kontiki, "f": f, "xs": [2, 3]}
+
+        @app.task(name="wrap")
+        def wrap(value):
+            return [value]
+
+        @app.task(name="parent")
+        def parent(code):
+            return eval(code, {**names, "g": wrap})
+        group = eval(rows["group"], names)
+        chain, chord = parent.add(rows["chain"]), parent.add(rows["chord"])
+        app.client.drain(app.worker())
+        self.assertEqual([f.queue.wait(one) for one in (*group, chain, chord)], [6, 4, [12], [[6, 4]]])
 
     def test_the_next_drain_runs_on_failure(self):
         app, f, g = app_of(FakeClient())

@@ -47,7 +47,7 @@ class ShownFilters(CommandTest):
 
     def test_slips_get_advice(self):
         self.start()
-        self.fails("queue job run-all q --why key", USAGE, "a delay, a back-off or a batch")
+        self.fails("queue job run-all q --why key", USAGE, "a delay, a back-off, a batch, a sleep")
         create = "schedule create s --queue q --value v"
         self.assertIn("L alone, not 'l-1'", self.attempt(f"{create} --cron", "0 9 L-1 * *")[2])
         self.do(f"{create} --every 1h")
