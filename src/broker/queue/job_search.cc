@@ -7,6 +7,7 @@
 #include "broker/queue/queues.h"
 #include "broker/queue/share_host.h"
 #include "broker/queue/shown_results.h"
+#include "broker/queue/steps/shown_waits.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
@@ -312,6 +313,9 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
       share::Standing& standing = chosen_.at(job).emplace(share::standing_of(view, job));
       host.share()->refine(job, standing);
     }
+    // Likewise, only the applied steps tell a wait from a retry.
+    for (auto& [job, standing] : chosen_)
+      tell_wait_in_step(host.partition().steps(), job, view.now.wall_ms, *standing);
   }
 
   void find_histories(const PartitionHost& host) {

@@ -203,6 +203,18 @@ TEST_F(JobStepsTest, WaitingJobsAreNoRetriesInCountsAndLists) {
   EXPECT_EQ(host().tries().histories().of(Offset(40)), JobHistory()) << "a wait is no try";
 }
 
+TEST_F(JobStepsTest, AWaitThatIsNotCommittedYetNeverLooksLikeARetry) {
+  for (std::int64_t lead_us = 0; lead_us <= 3000; lead_us += 250) {
+    add();
+    const Held job = take();
+    TestClient worker = world.client(leader()), viewer = world.client(leader());
+    viewer.send(kafka::ListJobsRequest{.topic = "t", .offset = job.offset}, 0);
+    world.sim().run_for(lead_us);
+    worker.call(saving(job, {nap_of(kHourMs)}, true), 0);
+    EXPECT_NE(viewer.receive<kafka::ListJobsRequest>(1, 0).jobs.at(0).why, Shown::kBackOff) << lead_us;
+  }
+}
+
 TEST_F(JobStepsTest, ABackupSeesAWaitingJobAsReady) {
   let_wait(40, nap_of);
   std::optional<UnfinishedJobs> page;

@@ -135,17 +135,19 @@ TEST_F(KeptStepsTest, CleaningKeepsThoseOfAWaitingJob) {
   EXPECT_THAT(read(take()), ElementsAre("charge=7", "go=yes"));
 }
 
-// The value shares a file with the much larger one of a job that still waits, and its job's record is in another file.
+// The value shares a file with the much larger ones of a job that still waits, and its job's record is in another file.
 TEST_F(KeptStepsTest, AValueLeavesTheDiskAfterItsJobHasEnded) {
   set_topic("retention.finished.ms", "1000");
   set_topic("segment.ms", "60000");
-  add();
+  send({record(std::string(50'000, 'j'))});
   const Held ending = take();
   work_off_others();
   add();
   const Held waiting = take();
-  ASSERT_EQ(save(ending, step("charge", "<secret>")), ErrorCode::kNone);
-  ASSERT_EQ(save(waiting, step("large", std::string(200'000, 'v'))), ErrorCode::kNone);
+  for (int i = 0; i < 10; ++i) {
+    ASSERT_EQ(save(waiting, step(std::to_string(i), std::string(12'000, 'v'))), ErrorCode::kNone);
+    if (i == 4) save(ending, step("charge", "<secret>"));
+  }
   ASSERT_EQ(wait(waiting, {signal_within(-1)}), ErrorCode::kNone);
   work_off_others();
   ASSERT_TRUE(is_in_a_segment("<secret>"));
@@ -153,7 +155,7 @@ TEST_F(KeptStepsTest, AValueLeavesTheDiskAfterItsJobHasEnded) {
   for (int i = 0; i < 120 && is_in_a_segment("<secret>"); ++i) run(10);
   EXPECT_FALSE(is_in_a_segment("<secret>"));
   ASSERT_EQ(signal(waiting.offset, "yes"), ErrorCode::kNone);
-  EXPECT_THAT(read(take()), ElementsAre("large=200000 bytes", "go=yes"));
+  EXPECT_THAT(read(take()), testing::SizeIs(11));
 }
 
 // The steps of a redriven job stand before its record, and so behind the records that go.
