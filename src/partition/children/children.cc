@@ -84,24 +84,6 @@ bool Children::has_old_calls(std::int64_t at_ms, std::int64_t due_ms) const {
          (settled_.begin()->first + kKeptMs <= due_ms || settled_.rbegin()->first > at_ms + kKeptMs);
 }
 
-ChildPage Children::page(Offset from, std::size_t rows_max) const {
-  ChildPage page{.group = group_, .from = from, .to = share::kOffsetMax};
-  std::map<CallId, std::size_t> positions;
-  for (auto tie = open_.lower_bound(from); tie != open_.end(); ++tie) {
-    if (rows_max-- == 0) {
-      page.to = tie->first;
-      break;
-    }
-    const Family& its = families_.at(tie->second.call);
-    if (its.is_orphaned) continue;
-    const auto [position, is_new] = positions.try_emplace(tie->second.call, page.calls.size());
-    if (is_new) page.calls.push_back({tie->second.call, its.origin});
-    const Row& row = *row_from(its.rows, tie->second.number);
-    page.calls[position->second].rows.push_back({row.number, row.job, row.awaits_steps});
-  }
-  return page;
-}
-
 std::size_t Children::bytes() const {
   // These have the nodes of the containers.
   constexpr std::size_t kFamilyBytes = 240, kOpenBytes = 80;

@@ -81,8 +81,6 @@ class Children {
   }
   // Whether a SettleChildren with these times would forget a call, or correct its date.
   bool has_old_calls(std::int64_t at_ms, std::int64_t due_ms) const;
-  // The page has the first open children from this offset on, without the orphans.
-  ChildPage page(Offset from, std::size_t rows_max) const;
   // This number is the replica's own, and rises with each change.
   std::uint64_t changes() const { return changes_; }
   // Both are estimates. The first is that of the memory.

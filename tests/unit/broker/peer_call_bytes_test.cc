@@ -22,6 +22,7 @@
 #include "broker/cluster/quorum_call.h"
 #include "broker/cluster/refused_topics.h"
 #include "broker/cluster/report_call.h"
+#include "broker/queue/children/child_calls.h"
 #include "broker/queue/known_tokens.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/queue/moves/moved_batches.h"
@@ -222,6 +223,24 @@ TEST(PeerCallBytes, OfTakenIds) {
   expect_peer_bytes(TakenIdsCall{LogId(7), ids},
                     "015807000000000000000100000004000000000000000500000000000000", ids,
                     "01000100000004000000000000000500000000000000");
+}
+
+TEST(PeerCallBytes, OfChildJobs) {
+  const CallId id{{1}};
+  const partition::EndChildren ends{{"q", 2},
+                                    {{id, {{3, ChildEnd::kExpired, Offset(5), {Slice::copy_of("e")}}}}}};
+  expect_peer_bytes(ReportChildrenCall{LogId(7), ends, {id}},
+                    "015b0700000000000000010000007102000000010000000100000000000000000000000000000001000000"
+                    "03000405000000000000000101000000650000000000"
+                    "0100000001000000000000000000000000000000",
+                    {{id}}, "01000100000001000000000000000000000000000000");
+  expect_peer_bytes(CheckChildrenCall{LogId(7), {id}, {{id, {2}}}},
+                    "015c07000000000000000100000001000000000000000000000000000000"
+                    "0100000001000000000000000000000000000000010000000200",
+                    {{id}}, "01000100000001000000000000000000000000000000");
+  expect_peer_bytes(ResumeChildrenCall{LogId(7), id, {2}},
+                    "015d070000000000000001000000000000000000000000000000010000000200",
+                    {false, {Slice::copy_of("s")}}, "010000010000000100000073");
 }
 
 TEST(PeerCallBytes, OfOrphanedTransactions) {

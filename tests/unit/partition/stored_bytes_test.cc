@@ -19,6 +19,24 @@ SaveSteps steps_of_job() {
   return {"g", Offset(9), {step}, {step.key()}, {6}, {7}, true, 2};
 }
 
+ChildRows rows_of_children() {
+  return {CallId{{1}}, {{"p", 2}, Offset(3), 4, true}, {{5, Offset(9), true}}};
+}
+
+Call call_of_parent() {
+  const Call::Child shelved{0, ChildEnd::kRejected, true, true, Offset(7)},
+      ended{0, ChildEnd::kAccepted, false, false, Offset(8)};
+  return {CallId{{2}},
+          Offset(9),
+          "c",
+          3,
+          4,
+          true,
+          {{"q", 5}},
+          {shelved, ended, {}},
+          {{1, {Slice::copy_of("r")}}}};
+}
+
 // No two fields of a command have the same value, so that a change of their order shows.
 TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
   using share::State;
@@ -58,6 +76,15 @@ TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
           "g", Offset(1), {{Offset(2), Offset(3), "why"}}, {finished}, 4, 5, {Offset(6)}, {change}},
       change_with_taker(),
       steps_of_job(),
+      AnnounceChildren{"g", {rows_of_children()}},
+      ChildPage{"g", Offset(6), Offset(10), {rows_of_children()}},
+      SettleChildren{1, 2, {Offset(3)}, {CallId{{4}}}, {Offset(5)}, {change_of_parts({finished})}},
+      OpenCall{"g", call_of_parent()},
+      CallPage{"g", Offset(6), Offset(10), {call_of_parent()}},
+      EndChildren{{"q", 1},
+                  {{CallId{{2}},
+                    {{3, ChildEnd::kExpired, Offset(5), {Slice::copy_of("e"), Slice::copy_of("s"), true}}}}}},
+      ShelveChildren{CallId{{1}}, {2}, {3}},
   };
   support::PinnedBytes pins;
   for (const Command& command : commands) pins.add_command(command, decode);
@@ -103,6 +130,8 @@ TEST(PartitionStoredBytes, SnapshotsAreThoseOfReleasedVersions) {
                  "g", Offset(1), {{Offset(2), Offset(3), "why"}}, {}, 4, 5, {Offset(6), Offset(7)}, {ends}}});
   pin_after(18, {change_with_taker()});
   pin_after(19, {steps_of_job()});
+  pin_after(19,
+            {ChildPage{"g", Offset(6), Offset(10), {rows_of_children()}}, OpenCall{"g", call_of_parent()}});
   pins.check("partition-snapshots.hex");
 }
 

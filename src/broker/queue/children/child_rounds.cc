@@ -21,7 +21,7 @@ constexpr std::int64_t kChildCallTimeoutUs = kPeerCallTimeoutUs + 2'500'000;
 // A child whose earlier steps are missing becomes a dead letter, or fails in its parent, at its first delivery.
 JobSteps steps_of_resumed_child(const Slice& saved) {
   auto steps = saved.empty() ? std::nullopt : decode_steps(saved.bytes());
-  return steps ? steps_after_redrive(std::move(*steps)) : JobSteps{{.kind = StepKind::kLost, .name = "0"}};
+  return steps ? steps_after_redrive(std::move(*steps)) : lost_steps(1);
 }
 
 }  // namespace
