@@ -28,10 +28,10 @@ constexpr auto kChildEndWords = std::to_array<ChildEndWords>({
     {"rejected", "A worker rejected it."},
     {"tries", "It has used up its tries."},
     {"expired", "Its ttl ended."},
-    {"cancelled", "It was cancelled."},
-    {"purged", "It was deleted from its queue."},
-    {"lost", "Its record is lost."},
-    {"timeout", "The timeout of the call ended first."},
+    {"cancelled", "It was cancelled. A redrive starts it from the top."},
+    {"purged", "It was deleted from its queue. A redrive starts it from the top."},
+    {"lost", "Its record is lost. A redrive starts it from the top."},
+    {"timeout", "The timeout of the call ended first. A redrive starts it from the top."},
     {"result", "It was accepted, but the results are too large for the parent, which keeps 1 MiB."},
 });
 
