@@ -206,6 +206,30 @@ TEST_F(ChildJobsTest, TheResultsOfManyWaitingParentsMoveIntoTheirSteps) {
                 ElementsAre(fmt::format("accepted {} bytes", 200'000 + parent.offset), "accepted"));
 }
 
+// Both take several reports.
+TEST_F(ChildJobsTest, ThousandsOfChildrenEndInOrderOrAreCancelled) {
+  constexpr std::size_t kChildren = 5000;
+  call(new_parent(), Children(kChildren));
+  call(new_parent(), Children(kChildren, {second}));
+  cancel(parents, 1);
+  kafka::SettleJobsRequest request{"c", id_of("c")};
+  Texts expected;
+  for (std::size_t left = kChildren; left > 0; left -= 1000)
+    for (const Job& job : jobs_of(first, 1000)) {
+      const std::string result = std::to_string(job.offset);
+      request.verdicts.push_back({.offset = job.offset,
+                                  .delivery_count = 1,
+                                  .member_id = job.member,
+                                  .result = Slice::copy_of(result)});
+      expected.push_back("accepted " + result);
+    }
+  ASSERT_THAT(expected, SizeIs(kChildren));
+  ask_at(first, request);
+  run(1);
+  EXPECT_EQ(ends_of(job_of(parents)), expected);
+  EXPECT_EQ(unfinished_in(first) + unfinished_in(second), 0);
+}
+
 TEST_F(ChildJobsTest, KeysThatCouldDeadlockAreRefused) {
   create_queue("o", 1, {{"queue.ordered", "true"}});
   const QueuePlace ordered{"o", 0};

@@ -105,7 +105,7 @@ TEST_F(ChildOutagesTest, ChildrenBecomeOrdinaryJobsIfTheirParentsQueueIsGone) {
   run(70);
   reject(jobs[2], "late");
   run(2);
-  EXPECT_THAT(moved(), ElementsAre(testing::HasSubstr("message=early"), testing::HasSubstr("message=late")));
+  EXPECT_THAT(moved(), ElementsAre(testing::HasSubstr("reason=early"), testing::HasSubstr("reason=late")));
   EXPECT_EQ(unfinished_in(first), 0);
 }
 
