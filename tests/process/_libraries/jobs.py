@@ -180,7 +180,7 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
               long=["fail", "€" * 20_000], half=["Reject", "a\ud800"])
     scene.add("twice", limited=["fail", "again"], insisting=["Retry", 0])
     scene.add("newer", unknown=None)
-    worker = scene.worker(queues=queues, handlers={"job": {"tries": 9}, "twice": {"tries": 2}}, concurrency=12,
+    worker = scene.worker(queues=queues, handlers={"job": {}, "twice": {"tries": 2}}, concurrency=12,
                           unknown_name_wait=0)
     scene.counts(dead=9, waiting=2)
     has(scene.job("fine"), outcome="accepted")
