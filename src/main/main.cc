@@ -147,7 +147,7 @@ int main(int argc, char** argv) {
                   {ExitCode::kUsage, fmt::format("{} (see `{} --help`)", explain(*at, words, error), words)});
     }));
   }
-  if (!app.got_subcommand("server")) end_client(run_client(selected));
+  if (app.get_subcommands().front()->get_name() != "server") end_client(run_client(selected));
   Io io;  // what a broker writes is no result
   return selected(io);
 }
