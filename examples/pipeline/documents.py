@@ -31,7 +31,7 @@ def archive(name: str, tags: list[str]) -> list[str]:
 if __name__ == "__main__":
     documents.ensure()
     scans.ensure()
-    models.ensure(rate="50/s", tries=3, backoff_ms=100)
+    models.ensure(rate="50/s", tries=3, backoff_ms=100, backoff_max_ms=1000)
     if sys.argv[1:] == ["worker"]:
         worker = kontiki.Worker(client, ["documents", "scans"], concurrency=4)
         worker.handle("document", document)

@@ -27,7 +27,7 @@ async def check(job: kontiki.Job[str]) -> None:
     assert_type(job.call_many("tags", [{"queue": "models", "name": "classify"}]), list[Any])
     read.queue.add_many([read.job("a")])
     read.queue.add_flow([read.job("a"), [read.job("b")]])
-    read.call("ocr", 1)  # type: ignore[call-overload]
+    read.call("ocr", 1)  # type: ignore[arg-type]
     job.call("ocr", "scans", "read", unique_id="a")  # type: ignore[call-arg]
 """
 WITH_A_FAKE = """
