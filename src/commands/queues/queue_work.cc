@@ -63,11 +63,11 @@ Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& o
     const auto queue = session.run(kafka_client::find_queue(session.client(), one.name.topic));
     if (!queue) return unexpected(queue.error());
     if (options.work.stores_result && queue->rules.results_ms == 0)
-      return failed(
-          ExitCode::kUsage,
-          fmt::format(
-              "queue '{0}' keeps no results; run `kontiki queue alter {0} --results 1d`, or leave --result out",
-              queue->name));
+      cli::print_notice(
+          io.err,
+          "kontiki: queue '{0}' keeps no results, so only the parents of child jobs get the output; "
+          "`kontiki queue alter {0} --results 1d` keeps it for all jobs\n",
+          queue->name);
     if (queue->rules.is_paused)
       cli::print_notice(io.err, "kontiki: queue '{0}' is paused; `kontiki queue resume {0}` ends that\n",
                         queue->name);

@@ -36,7 +36,9 @@ class ResultCommands(ResultTest):
         self.assertEqual(self.job("large")["delivery_count"], 1)
 
         self.do("queue alter q --results 0")
-        self.fails("queue work q --result --exec cat", USAGE, "keeps no results")
+        code, _, err = self.attempt("queue work q --result --exec cat -e")
+        self.assertEqual(code, 0, err)
+        self.assertIn("keeps no results, so only the parents of child jobs get the output", err)
         self.add("stays")
         self.fails("queue work q --exec no-such-program", USAGE, "gave back offset 6 of partition 0 (job 'stays')")
 
