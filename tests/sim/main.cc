@@ -68,14 +68,15 @@ void print_summary(const Plan& plan, const Summary& summary, double wall_s) {
       "seed {} ok: nodes={} shards={} topics={} virtual={:.1f}s wall={:.2f}s speed={:.0f}x events={} "
       "acknowledged={} consumed={} from_followers={} batches={} topic_changes={} deletions={} compacted={} commits={} "
       "transactions={} shared={} queue_cuts={} dead_letters={} delayed={} cancelled={} redriven={} loads={} "
-      "exits={} "
+      "parents={} exits={} "
       "trace={:016x} "
       "faults:{} exemptions:{}\n",
       plan.seed, plan.nodes, plan.shards, plan.topics.size(), virtual_s, wall_s, virtual_s / wall_s,
       summary.events, summary.acknowledged, summary.consumed, summary.from_followers, summary.batches,
       summary.topic_changes, summary.deletions, summary.compacted, summary.commits, summary.transactions,
       summary.shared, summary.queue_cuts, summary.dead_letters, summary.delayed, summary.cancelled,
-      summary.redriven, summary.loads, summary.exits, summary.trace, faults, summary.exemptions);
+      summary.redriven, summary.loads, summary.parents, summary.exits, summary.trace, faults,
+      summary.exemptions);
   std::fflush(stdout);
 }
 

@@ -21,6 +21,7 @@ class PipelineRunner {
   void finish() { shared_.is_finishing = true; }
   // It names an acknowledged parent whose handler has not come to its end. It is empty if there is none.
   std::string stranded() const;
+  std::uint64_t ended() const { return shared_.ended.size(); }
 
  private:
   void next();

@@ -91,7 +91,7 @@ template <class Request, class Done>
 void StepWorker::ask(const std::string& topic, std::int32_t partition, Request request, Done done,
                      int tries) {
   constexpr std::int64_t kAskAgainUs = 200'000;
-  constexpr std::int16_t kVersion = std::is_same_v<Request, kafka::ProduceRequest> ? 9 : 0;
+  constexpr std::int16_t kAskedVersion = std::is_same_v<Request, kafka::ProduceRequest> ? 9 : 0;
   if (tries == 0) return take_later();
   const auto again = [=, this] {
     client_.refresh([] {});
@@ -99,7 +99,7 @@ void StepWorker::ask(const std::string& topic, std::int32_t partition, Request r
   };
   Wire* wire = client_.wire_to(client_.place(topic, partition).leader);
   if (wire == nullptr) return again();
-  wire->call<Request>(request, kVersion, kAnswerTimeoutUs, [this, again, done](const auto& response) {
+  wire->call<Request>(request, kAskedVersion, kAnswerTimeoutUs, [this, again, done](const auto& response) {
     if (!response || kafka::is_retriable(error_in_answer(*response))) return again();
     holds(error_in_answer(*response)) ? done(*response) : take_later();
   });

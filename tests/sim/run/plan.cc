@@ -160,6 +160,7 @@ void draw_queues(Plan& plan) {
     plan.every_us[static_cast<std::size_t>(FaultKind::kDiskStaysFull)] = 1'000'000;
   plan.has_queue = plan.jobs && prng.chance(2, 3);
   plan.scatters = (plan.moves || plan.jobs) && Prng(plan.seed ^ 0x68656c64ull).chance(1, 2);
+  plan.has_pipelines = plan.share_groups > 0 && plan.old_brokers == 0 && prng.chance(3, 4);
 }
 
 // The racks have dice of their own.

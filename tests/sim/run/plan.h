@@ -112,6 +112,8 @@ struct Plan {
   std::optional<JobsPlan> jobs;
   bool has_queue = false;  // only with jobs: the share groups also read an ordered queue with delayed jobs
   bool scatters = false;   // after the faults, jobs wait all over a queue: see run_scatter.cc
+  // The run has a PipelineRunner. That needs share groups, and no old brokers.
+  bool has_pipelines = false;
   // The run has the topics of a RetentionLoad.
   bool changes_retention = false;
   // So many brokers offer the level of the release before until a fault restarts them. The level then rises under load.

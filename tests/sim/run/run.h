@@ -65,6 +65,8 @@ struct Summary {
   std::uint64_t delayed = 0;
   std::uint64_t cancelled = 0;
   std::uint64_t redriven = 0;
+  // These jobs with steps have come to their end.
+  std::uint64_t parents = 0;
   std::uint64_t compacted = 0;  // records that compaction took, of those acknowledged, on each replica
   std::uint64_t loads = 0;      // of what was not in memory, for a reader
   std::uint64_t exits = 0;      // brokers that ended themselves

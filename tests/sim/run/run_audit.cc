@@ -101,6 +101,7 @@ Summary Run::summary() const {
           .delayed = watch_.moved.delays(),
           .cancelled = watch_.moved.cancellations(),
           .redriven = watch_.moved.redriven(),
+          .parents = pipelines_ ? pipelines_->ended() : 0,
           .compacted = watch_.newest.gone(),
           .loads = loads,
           .exits = faults_.exits(),

@@ -5,9 +5,9 @@
 namespace kontiki::sim {
 
 bool Run::set_up_pipelines() {
+  if (!plan_.has_pipelines) return true;
   constexpr std::uint64_t kPipelinesStream = 0x57e9'5c41'1d2e'0145ULL;
   Prng prng(plan_.seed ^ kPipelinesStream);
-  if (prng.chance(1, 2)) return true;
   pipelines_ = std::make_unique<PipelineRunner>(*client_nodes_.back(), bootstrap(), prng.next(), watch_,
                                                 has_true_clocks());
   const auto create = [&](const char* name, std::int32_t partitions, metadata::Configs configs) {

@@ -4,6 +4,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <string>
+
 namespace kontiki::sim {
 namespace {
 
@@ -37,6 +40,35 @@ TEST(SimulatorTest, ConsumersWithARackReadFromFollowersUnderFaults) {
   sim::Run run(plan, false);
   EXPECT_TRUE(run.execute()) << run.violation().value_or(Violation{}).what;
   EXPECT_GT(run.summary().from_followers, 0u);
+}
+
+// The other clients are few, so the faults of a seed meet steps and children at a small cost.
+TEST(SimulatorTest, StepsAndChildrenOutlastTheFaultsOfASeed) {
+  const char* wanted = std::getenv("KONTIKI_TEST_PIPELINE_SEEDS");
+  const std::uint64_t seeds = wanted == nullptr ? 2 : std::stoull(wanted);
+  for (std::uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
+    const Plan drawn = draw_plan(seed);
+    Plan plan{.seed = seed,
+              .node = drawn.node,
+              .topics = {{.name = "t0", .partitions = 1, .replication = 3, .segment_bytes = 16 << 10}},
+              .producers = 1,
+              .consumers = 1,
+              .admins = 0,
+              .share_groups = 1,
+              .share_members = 1,
+              .jobs = std::nullopt,
+              .has_pipelines = true,
+              .pause_us = 1'000'000,
+              .safety_us = 30'000'000,
+              .every_us = drawn.every_us,
+              .scrub_every_ms = drawn.scrub_every_ms};
+    for (const FaultKind long_lasting : {FaultKind::kDiskStaysFull, FaultKind::kDeath})
+      plan.every_us[static_cast<std::size_t>(long_lasting)] = 0;
+    plan.settle();
+    sim::Run run(plan, false);
+    EXPECT_TRUE(run.execute()) << "seed " << seed << ": " << run.violation().value_or(Violation{}).what;
+    EXPECT_GT(run.summary().parents, 0U) << "seed " << seed;
+  }
 }
 
 TEST(SimulatorTest, OtherSeedsAreOtherRuns) {
