@@ -166,11 +166,12 @@ TEST_F(KeptStepsTest, RetentionOfEarlierJobsKeepsThoseOfARedrivenJob) {
       world.client(world.leader(kOut, 0).value())
           .call(kafka::RedriveDeadLettersRequest{.topic = kOut, .count_max = 1, .target_topic = ""}, 0);
   ASSERT_EQ(answer.count, 1);
+  // Retention takes no entry that is younger than two minutes.
+  run(150);
   host().delete_records(Offset(8), world.sim().now_us() + 60 * kSecond, [](ErrorCode, Offset) {});
   await_on_all(
       [](const multiraft::Replica& replica) { return replica.log_start().next_offset == Offset(8); });
-  restart_all();
-  run(5);
+  EXPECT_LT(host().replica()->log_start().index, table().places_of(Offset(8)).front().entry);
   EXPECT_THAT(read(take()), ElementsAre("charge=7"));
 }
 
