@@ -234,18 +234,16 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
   const bool had_jobs = acquirer_.has_jobs(request.group);
   // Only a queue's own group has notes. They are read after the commit, when the note of the previous try is applied.
   PartitionHost* const noted = request.group == base_.host().name().topic ? &base_.host() : nullptr;
-  return serve(
-      request, [had_jobs, noted, done = std::move(done)](ErrorCode error, ShareAnswer answer) mutable {
-        answer.has_jobs = had_jobs;
-        answer.has_children = error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty() &&
-                              !noted->partition().children().open().empty();
-        if (error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty())
-          answer.suspects = share::suspects_among(
-              answer.acquired, share::lost_by_notes(noted->partition().job_notes()), answer.tries);
-        if (error == ErrorCode::kNone && noted != nullptr)
-          answer.with_steps = jobs_with_steps(noted->partition(), answer.acquired);
-        done(error, std::move(answer));
-      });
+  return serve(request,
+               [had_jobs, noted, done = std::move(done)](ErrorCode error, ShareAnswer answer) mutable {
+                 answer.has_jobs = had_jobs;
+                 if (error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty())
+                   answer.suspects = share::suspects_among(
+                       answer.acquired, share::lost_by_notes(noted->partition().job_notes()), answer.tries);
+                 if (error == ErrorCode::kNone && noted != nullptr)
+                   mark_taken_jobs(noted->partition(), answer);
+                 done(error, std::move(answer));
+               });
 }
 
 }  // namespace kontiki::broker

@@ -78,6 +78,20 @@ TEST_F(KeptStepsTest, ARedriveRepeatsOnlyTheWaitThatTheVerdictNames) {
   EXPECT_THAT(read(job), ElementsAre("charge=7", "handled=timed out"));
 }
 
+// Such a take gets the job in the commit of its record.
+TEST_F(KeptStepsTest, ATakeThatWaitsDuringTheRedriveLearnsOfThem) {
+  die_after_a_step();
+  TestClient idle = world.client(leader());
+  const auto waiting = idle.send(kafka::TakeJobsRequest{.group_id = "t",
+                                                        .topic_id = topic_id(),
+                                                        .partitions = {0},
+                                                        .member_id = "idle",
+                                                        .max_wait_ms = 20'000},
+                                 0);
+  redrive();
+  EXPECT_THAT(idle.receive<kafka::TakeJobsRequest>(waiting, 0).partitions.at(0).with_steps, ElementsAre(1));
+}
+
 TEST_F(KeptStepsTest, ARedriveFromTheStartDropsThem) {
   die_after_a_step();
   redrive(true);

@@ -1,5 +1,6 @@
 #include "broker/queue/sharing/members.h"
 
+#include "broker/queue/steps/shown_waits.h"
 #include "broker/replicas/partition_host.h"
 
 #include <iterator>
@@ -51,8 +52,12 @@ bool Members::hand_out(Waiting& waiting) {
   auto change = acquirer_.acquire_uncommitted(request, answer);
   if (!change) return false;
   *waiting.claim = true;
-  log_.settle(std::move(*change), [answer = std::move(answer), done = std::move(waiting.done)](
-                                      kafka::ErrorCode error) mutable { done(error, std::move(answer)); });
+  const bool is_own_take = request.session == ShareRequest::kNoSession && request.group == host_.name().topic;
+  log_.settle(std::move(*change), [&host = host_, is_own_take, answer = std::move(answer),
+                                   done = std::move(waiting.done)](kafka::ErrorCode error) mutable {
+    if (error == kafka::ErrorCode::kNone && is_own_take) mark_taken_jobs(host.partition(), answer);
+    done(error, std::move(answer));
+  });
   return true;
 }
 

@@ -4,11 +4,11 @@
 
 namespace kontiki::broker {
 
-std::vector<std::int64_t> jobs_with_steps(const partition::Partition& state,
-                                          std::span<const share::Part> jobs) {
+void mark_taken_jobs(const partition::Partition& state, ShareAnswer& answer) {
+  answer.has_children = !answer.acquired.empty() && !state.children().open().empty();
   const partition::StepTable& table = state.steps();
-  std::vector<std::int64_t> found;
-  for (const share::Part& part : jobs) {
+  std::vector<std::int64_t>& found = answer.with_steps;
+  for (const share::Part& part : answer.acquired) {
     for (auto job = table.next_job(part.first); job && *job <= part.last; job = table.next_job(*job + 1))
       found.push_back(job->value);
     // A resumed child gets its steps a moment after its add.
@@ -16,7 +16,6 @@ std::vector<std::int64_t> jobs_with_steps(const partition::Partition& state,
       if (state.children().awaits_steps(job) && table.places_of(job).empty()) found.push_back(job.value);
   }
   std::ranges::sort(found);
-  return found;
 }
 
 bool is_endless_wait(std::int64_t due_ms, std::int64_t wall_ms) {

@@ -1,18 +1,16 @@
 // What takes and listings tell of the steps of jobs. Pure.
 #pragma once
 
+#include "broker/queue/sharing/share_request.h"
 #include "partition/partition.h"
 #include "share/standing.h"
 
 #include <cstdint>
-#include <span>
-#include <vector>
 
 namespace kontiki::broker {
 
-// The offsets rise.
-std::vector<std::int64_t> jobs_with_steps(const partition::Partition& state,
-                                          std::span<const share::Part> jobs);
+// Tells a take of the queue's own group which of its jobs have steps, and whether any may be a child. Call it after the commit.
+void mark_taken_jobs(const partition::Partition& state, ShareAnswer& answer);
 
 // A wait without an end has a back-off of decades.
 bool is_endless_wait(std::int64_t due_ms, std::int64_t wall_ms);
