@@ -79,7 +79,7 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
                                 : !transactions_->is_empty()  ? kTransactionsVersion
                                                               : kPlainVersion;
   const bool has_takers = share_groups_->has_stated_takers();
-  const bool has_steps = !steps().is_empty() || !rare_->child_jobs->is_empty();
+  const bool has_steps = !steps().group().empty() || !rare_->child_jobs->is_empty();
   ByteWriter out = begin_saved_state(kMagic, has_steps    ? kStepsVersion
                                              : has_takers ? kTakersVersion
                                                           : version);

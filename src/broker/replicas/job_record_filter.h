@@ -31,7 +31,8 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
   Needed needed_in(const storage::EntrySpan& span) const override;
   Left sift(const Entry& entry, bool has_expired) const override;
   bool keeps_start() const override { return keeps_start_; }
-  bool keeps_values() const override { return !partition_.steps().is_empty(); }
+  // The table keeps its group when its last job has ended, and that job's values have yet to go then.
+  bool keeps_values() const override { return !partition_.steps().group().empty(); }
   bool has_values(const Entry& command) const override;
   Offset forgotten_below() const override;
   std::optional<Offset> forgotten_in(const Slice& snapshot) const override;

@@ -154,7 +154,6 @@ void StepTable::edit(Offset job, Edit change) {
   all.insert(all.begin() + position, after.begin(), after.end());
   if (all.size() < all.capacity() / 4) all.shrink_to_fit();
   if (all.empty()) blocks_.erase(block);
-  if (blocks_.empty()) group_.clear();
 }
 
 void StepTable::apply(const SaveSteps& save, Index entry) {
@@ -227,7 +226,7 @@ bool StepTable::read(ByteReader& in) {
     for (const StepPlace& place : places) entries_.insert(as_bit(place.entry));
   }
   for (auto job = next_job(Offset(0)); job; job = next_job(*job + 1)) count(places_of(*job), 1);
-  return group_.empty() == blocks_.empty();
+  return !group_.empty() || blocks_.empty();
 }
 
 std::string StepTable::broken_invariant() const {

@@ -251,7 +251,7 @@ TEST_F(JobStepsTest, ACancellationAndAPurgeTakeTheSteps) {
   host().delete_records(PartitionHost::kAllRecords, world.sim().now_us() + 60 * kSecond,
                         [](ErrorCode, Offset) {});
   run(1);
-  EXPECT_EQ(table(), partition::StepTable());
+  EXPECT_EQ(table().bytes(), 0U);
 }
 
 TEST_F(JobStepsTest, AWaitingJobKeepsItsKeyAndItsTtlRunsOn) {

@@ -96,8 +96,8 @@ TEST_F(StepTableTest, StepsGoWithTheirJobsAndNoOthers) {
   commit(share::Change{"q", share::Change::Kind::kBegin, Offset(33), {}, {}});
   EXPECT_THAT(jobs(), testing::ElementsAre(39));
   set(39, 39, State::kFinished);
-  EXPECT_EQ(table(), StepTable());
-  EXPECT_LT(replica.partition.snapshot().text()[4], 19);
+  EXPECT_EQ(table().bytes(), 0U);
+  EXPECT_EQ(table().group(), "q") << "the cleaning of the log must know that it may have values";
 }
 
 TEST_F(StepTableTest, ADeadJobKeepsItsStepsUntilItsLetterHasArrived) {
