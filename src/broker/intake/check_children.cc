@@ -33,7 +33,7 @@ std::optional<std::string> mistake_of_child(const OpenBatch& batch, const OpenBa
 std::optional<Refusal> check_children(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
   if (!facts.has_call_headers) return std::nullopt;
   const partition::Children& known = arrival.partition.children();
-  std::map<CallId, CallOrigin> origins;
+  std::map<CallId, QueuePlace> places;
   BadRecords bad;
   bool has_new = false;
   batch.for_each([&](const OpenBatch::Record& record) {
@@ -43,9 +43,11 @@ std::optional<Refusal> check_children(const OpenBatch& batch, const Arrival& arr
     if (auto mistake = mistake_of_child(batch, record, header, arrival))
       return bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord, std::move(mistake));
     const partition::Children::Family* family = known.family(header->call);
-    const auto origin =
-        origins.try_emplace(header->call, family == nullptr ? header->origin : family->origin);
-    if (origin.first->second != header->origin)
+    // A restore may have moved the parent to another offset, so only its partition must be the same.
+    const QueuePlace& place = header->origin.parent_place;
+    const auto first =
+        places.try_emplace(header->call, family == nullptr ? place : family->origin.parent_place).first;
+    if (first->second != place)
       return bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord,
                      fmt::format("the header {} names another parent than the other children of its call: "
                                  "leave it out, and use job.call()",

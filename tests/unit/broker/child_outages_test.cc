@@ -83,6 +83,20 @@ TEST_F(ChildOutagesTest, AChildRunsAgainIfTheCallIsNewerThanItsStep) {
   EXPECT_THAT(ends_of(job_of(parents)), ElementsAre("accepted second run", "accepted first run"));
 }
 
+TEST_F(ChildOutagesTest, AParentKeepsItsChildrenIfARestoreMovesIt) {
+  call(new_parent(), Children(1));
+  const Job moved = new_parent();
+  partition::CallPage page = state_of(parents).calls().page(Offset(0), 1u << 20);
+  page.calls.at(0).parent = Offset(moved.offset);
+  commit_at(parents, page);
+  commit_at(parents,
+            partition::SaveSteps{"t", Offset(moved.offset), {{StepKind::kCall, StepState::kOpen, "call"}}});
+  EXPECT_THAT(call(moved, Children(1)), ElementsAre(0));
+  EXPECT_EQ(state_of(first).high_watermark(), Offset(1));
+  accept(job_of(first), "1");
+  EXPECT_THAT(ends_of(job_of(parents)), ElementsAre("accepted 1"));
+}
+
 TEST_F(ChildOutagesTest, AParentWakesIfItsChildrensQueueIsGone) {
   call(new_parent(), Children(1));
   delete_queue("c");
