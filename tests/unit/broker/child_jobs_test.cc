@@ -288,6 +288,20 @@ TEST_F(ChildJobsTest, AForgedOrCopiedHeaderChangesNoStep) {
   EXPECT_THAT(ends_of(job_of(parents)), ElementsAre("accepted real"));
 }
 
+TEST_F(ChildJobsTest, ACopiedHeaderFetchesNoStepsIntoAnotherPartition) {
+  call(new_parent(), Children(1));
+  const Job child = job_of(first);
+  save_at(child, {step("secret", "7")});
+  reject(child, "down");
+  reject(job_of(parents), "a child has failed", "call");
+  redrive();
+  add_at(second, {child_record(open_call(job_of(parents), Children(1)).unfinished.at(0).header)});
+  run(1);
+  const auto read = save_at(job_of(second), {});
+  EXPECT_EQ(read.error_code, ErrorCode::kResourceNotFound);
+  EXPECT_TRUE(read.steps.empty());
+}
+
 TEST_F(ChildJobsTest, BothSidesDescribeTheirTies) {
   call(new_parent(), {{first}, {first}});
   accept(job_of(first), "1");

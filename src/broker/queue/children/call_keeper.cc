@@ -67,20 +67,23 @@ void CallKeeper::take_report(ReportChildrenCall report, CallDone<ReportChildrenC
   });
 }
 
+// A forged header must not fetch the steps of a child in another queue.
 void CallKeeper::tell_steps(ResumeChildrenCall resume, CallDone<ResumeChildrenCall> done) {
   const partition::Call* call = host_.partition().calls().find(resume.call);
   if (call == nullptr) return done(ResumeChildrenCall::Answer{.is_closed = true});
-  keeper_.decide(
-      call->parent, {call->key()}, shard_.clock().monotonic_us() + kPeerCallTimeoutUs,
-      [key = call->key(), numbers = std::move(resume.numbers), answer_to = std::move(done)](
-          ErrorCode error, const ReadSteps& read) mutable {
-        if (error != ErrorCode::kNone) return answer_to(unexpected(CallStatus::kBusy));
-        const CallOutcome stored = outcome_in(read.steps, key).value_or(CallOutcome());
-        ResumeChildrenCall::Answer answer;
-        for (const std::uint16_t number : numbers)
-          answer.steps.push_back(number < stored.children.size() ? stored.children[number].steps : Slice());
-        answer_to(std::move(answer));
-      });
+  keeper_.decide(call->parent, {call->key()}, shard_.clock().monotonic_us() + kPeerCallTimeoutUs,
+                 [this, key = call->key(), asked = std::move(resume), answer_to = std::move(done)](
+                     ErrorCode error, const ReadSteps& read) mutable {
+                   if (error != ErrorCode::kNone) return answer_to(unexpected(CallStatus::kBusy));
+                   const CallOutcome stored = outcome_in(read.steps, key).value_or(CallOutcome());
+                   ResumeChildrenCall::Answer answer;
+                   for (const std::uint16_t number : asked.numbers) {
+                     const bool is_told = number < stored.children.size() &&
+                                          host_.partition().calls().awaits(asked.call, asked.from, number);
+                     answer.steps.push_back(is_told ? stored.children[number].steps : Slice());
+                   }
+                   answer_to(std::move(answer));
+                 });
 }
 
 // ---- the value of a call's step -------------------------------------------------------------------------

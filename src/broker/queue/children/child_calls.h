@@ -60,15 +60,18 @@ struct ResumeChildrenCall {
   static constexpr PeerCall kKind = PeerCall::kResumeChildren;
   struct Answer {
     bool is_closed = false;
-    // An open call has these for each number. They are empty where the parent lacks them.
+    // An open call has these for each number. They are empty where the parent lacks them, or awaits no such child from there.
     std::vector<Slice> steps = {};
     static void fields(auto& io, auto& self) { io(self.is_closed, self.steps); }
   };
   LogId partition = {};
+  QueuePlace from = {};
   CallId call = {};
   // They rise.
   std::vector<std::uint16_t> numbers = {};
-  static void fields(auto& io, auto& self) { io(self.partition, self.call, self.numbers); }
+  static void fields(auto& io, auto& self) {
+    io(self.partition, self.from.queue, self.from.partition, self.call, self.numbers);
+  }
   bool is_valid() const;
 };
 void serve(ShardContext& at, ResumeChildrenCall call, CallDone<ResumeChildrenCall> done);

@@ -148,6 +148,7 @@ void ChildReports::begin_round(const QueuePlace& place, Parents& parents) {
   if (!due.orphans.empty()) return free_orphans(round, due.orphans);
   if (!due.resume.numbers.empty()) {
     due.resume.partition = *target;
+    due.resume.from = due.report.ends.from;
     return resume(round, std::move(due.resume));
   }
   round->has_failed = !target && now_ms() - *parents.missing_since_ms < kOrphanedAfterMs;
