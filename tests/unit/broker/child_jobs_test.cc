@@ -36,6 +36,24 @@ TEST_F(ChildJobsTest, AParentWakesOnceWithTheResultsInOrder) {
   EXPECT_TRUE(state_of(first).children().is_empty());
 }
 
+TEST_F(ChildJobsTest, AWorkerThatWaitsAtTheLeaderIsAskedForTheChildsResult) {
+  const Job parent = new_parent();
+  jobs_of(first);
+  TestClient worker = world.client(leader_of(first));
+  const auto take = worker.send(kafka::TakeJobsRequest{.group_id = "c",
+                                                       .topic_id = id_of("c"),
+                                                       .partitions = {0},
+                                                       .member_id = "idle",
+                                                       .max_wait_ms = 10'000,
+                                                       .max_records = 1},
+                                0);
+  run(1);
+  call(parent, Children(1));
+  const auto answer = worker.receive<kafka::TakeJobsRequest>(take, 0);
+  EXPECT_THAT(answer.partitions, SizeIs(1));
+  EXPECT_TRUE(answer.keeps_results);
+}
+
 TEST_F(ChildJobsTest, AReplayStoresOnlyTheMissingChildrenInTheirSavedPartitions) {
   const Job parent = new_parent();
   auto opened = open_call(parent, {{first}, {first}, {second}});
