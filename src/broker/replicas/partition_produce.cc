@@ -62,6 +62,12 @@ bool is_restored(const Slice& batch) {
   return header && has_restored_redrives(*header);
 }
 
+bool takes_letters(const metadata::Cluster& cluster, const std::string& name) {
+  const metadata::Topic* topic = cluster.topic(name);
+  return topic != nullptr &&
+         metadata::topic_config_value(topic->configs, metadata::kTakesDeadLetters) == "true";
+}
+
 void warn_of_undated(ShardContext& shard, const std::string& topic) {
   if (!shard.replicas().may_log_undated(topic)) return;
   log(LogLevel::kWarning,
@@ -89,7 +95,8 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
     return Progress::kHandled;
   }
   partition::Admission admission = partition_.admit(batch, shard_.dating_ms());
-  if (admission.error == partition::AdmitError::kTooLarge && is_restored(batch))
+  if (admission.error == partition::AdmitError::kTooLarge && is_restored(batch) &&
+      (takes_steps() || takes_letters(shard_.cluster(), name_.topic)))
     admission = partition_.admit(batch, shard_.dating_ms(),
                                  intake::restored_step_bytes(*RecordBatchView::parse(batch.bytes())));
   if (admission.log_append_time_ms < 0) shard_.clock().witness(admission.max_timestamp);

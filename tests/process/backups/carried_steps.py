@@ -1,14 +1,19 @@
 """A job keeps its steps on each way into another cluster, or becomes a dead letter that says that they are lost."""
 import json
 import unittest
+from contextlib import closing
+
+from kafka.record.default_records import DefaultRecordBatchBuilder
 
 from _cluster import HANG_SECONDS
 from _commands import DAMAGED
-from _gate import FETCH, GateTest
+from _gate import FETCH, PRODUCE, GateTest
+from _login_wire import Wire, array, numbers, text
 from _step_sites import Job, StepSites
 
 LIST_UNFINISHED, LIST_FACTS = 32022, 32053
 LOCK_LOST, STEPS_LOST = 40904, 40907
+EPOCH_OF_RESTORES, TOPIC_AUTHORIZATION_FAILED = 32767, 29
 FORGED = "__dlq.redrive.steps"
 # A job's steps have 1 MiB at most. Its record has almost as much, so together they exceed max.message.bytes.
 LARGE_STEPS = {f"page-{number}": str(number) * 250_000 for number in range(4)}
@@ -149,6 +154,20 @@ class CarriedSteps(StepSites, GateTest):
         for queue in "jobs", "again":
             self.assertEqual([self.saved(queue, job) for job in self.take(queue, "redriven", "copy")],
                              [{"charge": "paid"}, {}])
+
+    def test_only_a_user_who_may_restore_adds_a_job_with_steps(self) -> None:
+        self.use_secured_broker()
+        self.do("queue create jobs")
+        self.do("user add producer", stdin="secret")
+        self.do("acl allow producer write --topic jobs")
+        builder = DefaultRecordBatchBuilder(2, 0, False, 1, EPOCH_OF_RESTORES, 0, 1 << 20)
+        builder.append(0, None, None, b"job", [(FORGED, b"")])
+        batch = bytes(builder.build())
+        request = numbers("hhi", -1, -1, 5000) + array(text("jobs") + array(numbers("ii", 0, len(batch)) + batch))
+        for user, error in ("producer", TOPIC_AUTHORIZATION_FAILED), ("admin", 0):
+            with closing(Wire(self.brokers[0]).as_user(user, "secret")) as wire:
+                wanted = array(text("jobs") + array(numbers("ih", 0, error)))
+                self.assertEqual(wire.call(PRODUCE, 3, request)[:len(wanted)], wanted)
 
     def assert_lost(self) -> None:
         """The job reaches no handler without its step, until an operator has read its letter and sends it back."""

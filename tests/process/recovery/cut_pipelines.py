@@ -58,7 +58,11 @@ class CutPipelines(StepSites):
 
     def run_until_both_cuts(self, cut: Callable[[int], object]) -> None:
         for queue in CHILDREN_OF:
-            self.add(queue, *PIPELINES)
+            first, *others = PIPELINES
+            self.add(queue, first)
+            # A restore moves the jobs of a queue whose offsets have a hole.
+            self.begin_transaction(queue, queue, "aborted").abort_transaction(HANG_SECONDS)
+            self.add(queue, *others)
         for number in 0, 1:
             for queue, stage in itertools.product(CHILDREN_OF, STAGES[1:]):
                 self.enter(stage, queue, [name for name, stages in PIPELINES.items()
@@ -147,7 +151,7 @@ class CutPipelines(StepSites):
         """Brokers 3 and 4 stop one after the other, and the cluster goes on from their folders."""
         clock = SteppedClock(self.folder)
         brokers = self.make_brokers(1, 2, 3, 4, options=("--shards", "1", "--offsets.topic.num.partitions", "1",
-                                                         "--heal-after", "0"))
+                                                         "--transaction.state.log.num.partitions", "1", "--heal-after", "0"))
         for broker in brokers:
             clock.govern(broker)
         self.start(brokers)

@@ -20,6 +20,9 @@
 #include "kafka/messages/sasl_handshake.h"
 #include "kafka/messages/txn_offset_commit.h"
 #include "metadata/cluster.h"
+#include "metadata/queues.h"
+#include "metadata/settings/unfinished_restore.h"
+#include "model/marked_batch.h"
 #include "model/record_batch.h"
 
 #include <limits>
@@ -64,6 +67,19 @@ bool has_transactional(const kafka::ProduceRequest& request) {
   return false;
 }
 
+// The jobs of a restored batch may bring finished steps. A restore and a merge have this right anyway.
+bool may_restore_if_marked(const Caller& caller, const auto& topic) {
+  const auto is_marked = [](const auto& partition) {
+    const auto batch = RecordBatchView::parse(partition.records ? partition.records->bytes() : Bytes());
+    return batch && has_restored_redrives(*batch);
+  };
+  if (std::ranges::none_of(topic.partition_data, is_marked)) return true;
+  const metadata::Topic* known = caller.cluster().topic(topic.name);
+  const bool takes_steps = known != nullptr && (metadata::is_queue(known->configs) ||
+                                                metadata::has_loading_settings(known->configs));
+  return !takes_steps || caller.may(AclOperation::kAlterConfigs, AclResource::kTopic, topic.name);
+}
+
 }  // namespace
 
 Permit<kafka::ProduceResponse> permit(const CallerRef& caller, kafka::ProduceRequest& request) {
@@ -78,7 +94,8 @@ Permit<kafka::ProduceResponse> permit(const CallerRef& caller, kafka::ProduceReq
   auto permit = take_out(
       request.topic_data, &Response::responses,
       [&](const auto& topic) {
-        return may_transact && may_or_is_unknown(*caller, AclOperation::kWrite, topic.name, topic.topic_id);
+        return may_transact && may_or_is_unknown(*caller, AclOperation::kWrite, topic.name, topic.topic_id) &&
+               may_restore_if_marked(*caller, topic);
       },
       [&](const auto& topic) {
         return refusal_of(topic, error,
