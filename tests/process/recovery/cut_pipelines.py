@@ -151,7 +151,7 @@ class CutPipelines(StepSites):
         """Brokers 3 and 4 stop one after the other, and the cluster goes on from their folders."""
         clock = SteppedClock(self.folder)
         brokers = self.make_brokers(1, 2, 3, 4, options=("--shards", "1", "--offsets.topic.num.partitions", "1",
-                                                         "--transaction.state.log.num.partitions", "1", "--heal-after", "0"))
+                                                         "--heal-after", "0"))
         for broker in brokers:
             clock.govern(broker)
         self.start(brokers)
