@@ -20,6 +20,7 @@ def stem_of(value):
 class WithSteps(NamedQueue):
     """A job comes several times. Its handler runs from the top each time, and goes on behind its saved steps."""
     writer = staticmethod(by_librdkafka)
+    is_slow = True
 
     def __init__(self, name, admin):
         super().__init__(name, admin)
