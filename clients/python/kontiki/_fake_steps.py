@@ -8,14 +8,13 @@ from ._errors import NOT_FOUND, KontikiError
 from ._fake_batches import Entry
 from ._fake_rules import FakeRules
 from ._job import Job
-from ._steps.errors import STEP_TOO_LARGE, refusal
+from ._steps.errors import SIGNAL_REFUSED, STEP_TOO_LARGE, refusal
 
 Step = dict[str, Any]
 
 STEPS_MAX = 1000
 BYTES_MAX = 1 << 20
 DEPTH_MAX = 16
-SIGNAL_REFUSED = 40906
 CAUSES = {"cancelled": "cancelled", "dropped": "purged"}
 
 

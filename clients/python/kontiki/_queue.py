@@ -22,7 +22,7 @@ from ._letters import LATE_LETTERS, Action, late_letter, move_letters
 from ._new_job import Added, NewJob, PackedJob, checked_jobs, hooked, job_value, pack_jobs
 from ._rules import ensure_queue
 from ._schedules import delete_schedule, list_schedules, schedule_path
-from ._steps.shown import decoded_steps, list_children, signal_request
+from ._steps.shown import decoded_steps, list_children, send_signal
 from ._time import Duration, Wait
 from ._transport import Request, Transport
 from ._types import BatchInfo, ChildInfo, JobInfo, Place, Priority, QueueChoices, QueueInfo, ScheduleInfo, When, Why
@@ -213,8 +213,9 @@ class Queue:
         Raises:
             KontikiError: With status 404, the job is unknown. With 409, it has ended, its wait has timed out, or the
                 signal has another value already.
+            Unavailable: The job may have got the signal, if the error has `may_have_effect`.
         """
-        self._transport.call(signal_request(self._path, id, name, value, self._encoder))
+        send_signal(self._transport, self._path, id, name, value, self._encoder)
 
     async def signal_async(self, id: Place | str, name: str, value: object = None) -> None:
         """Like `signal`, without blocking the event loop."""

@@ -33,6 +33,7 @@ function handle(job) {
     const run = async ([name, ...rest]) => (await instructions[name](...rest)) ?? null;
     const instructions = {
         step: (name, inner) => job.step(name, () => (say("ran", { id, name, began }), run(inner))),
+        no_function: () => job.step("a", 1),
         sleep: (name, seconds) => job.sleep(name, seconds * 1000),
         wait_for: (name, timeout = null) => job.waitFor(name, converted({ timeout })),
         call: (step, queue, inner, options) => job.call(step, queue, "run", inner, converted(options)),

@@ -58,6 +58,9 @@ class Run:
             return await self.do(instruction)
         return await self.of_job("step", name, work if IS_ASYNC else lambda: finish(work()))
 
+    async def no_function(self):
+        return await self.of_job("step", "a", 1)
+
     async def sleep(self, name, seconds):
         return await self.of_job("sleep", name, seconds)
 

@@ -55,6 +55,7 @@ def a_mistake_rejects_the_job_at_once(stage):
         ([step("a"), ["sleep", "a", 1]], "used for two steps", 1),
         ([["step", "a", step("b")]], "cannot be nested", 1),
         ([["step", "a", ["wait_for", "b"]]], "cannot be nested", 1),
+        ([["no_function"]], "needs a function", 0),
         ([step("")], "1 to 256 bytes", 0),
         ([step("é" * 129)], "1 to 256 bytes", 0),
         ([["sleep", "a", 367 * DAY]], "366 days", 0),
@@ -292,6 +293,23 @@ def lost_answers_and_refusals_repeat_no_step(stage):
     same(worker.events("error", id=job[1]), [])
 
 
+def a_signal_whose_answer_is_lost_does_not_count_as_refused(stage):
+    queue, proxy = stage.declare(), stage.proxy()
+    worker = stage.serve(queue, urls=[proxy.url])
+    job = stage.run(["wait_for", "go"], queue=queue)
+    stage.shown(job, state="waiting")
+
+    def fate(path):
+        if "/signal" not in path:
+            return None
+        if not proxy.seen("/signal"):
+            return CUT_ANSWER
+        return None if stage.http.get(f"/api/queues/{stage.prefix}{queue}/job?id={job[1]}")["outcome"] else 503
+    proxy.fate = fate
+    has(worker.call("signal", job[1], "go", 1, queue=queue), error="Unavailable")
+    same(stage.result(job), [1])
+
+
 def a_wait_that_is_refused_rejects_the_job(stage):
     queue, proxy = stage.declare(), stage.proxy()
     proxy.fate = lambda path: 413 if "/steps" in path else None
@@ -315,4 +333,5 @@ WITH_BROKERS = (
     a_stop_gives_the_job_back_at_its_next_step, only_the_holder_of_the_lock_saves,
     a_job_that_is_cancelled_before_its_wait_frees_its_key,
     lost_answers_and_refusals_repeat_no_step, a_wait_that_is_refused_rejects_the_job,
+    a_signal_whose_answer_is_lost_does_not_count_as_refused,
 )

@@ -7,6 +7,7 @@ from .._errors import BAD_REQUEST, KontikiError, LockLost, WaitTimeout
 
 NOT_HOLDER = 40904
 STEP_DIFFERS = 40905
+SIGNAL_REFUSED = 40906
 STEPS_LOST = 40907
 STEP_TOO_LARGE = 41302
 

@@ -31,7 +31,7 @@ class Stepping:
         The function runs again if the worker dies before the value is stored. So make a repeat harmless.
         """
         steps = self._steps
-        if (saved := steps.begin("step", name)) is not None:
+        if (saved := _begin_step(steps, name, function)) is not None:
             return cast(Value, steps.value(saved))
         steps.check_thread()
         if steps.must_stop():
@@ -55,7 +55,7 @@ class Stepping:
     async def step_async(self, name: str, function: Callable[[], Any]) -> Any:
         """Like `step`. It awaits the function's value if it can. Several steps may run at once."""
         steps = self._steps
-        if (saved := steps.begin("step", name)) is not None:
+        if (saved := _begin_step(steps, name, function)) is not None:
             return steps.value(saved)
         if steps.must_stop():
             await steps.unwind_async()
@@ -182,6 +182,12 @@ class Stepping:
     def _steps(self) -> Steps:
         job = cast("Job[Any]", self)
         return job._hold.steps_of(job)
+
+
+def _begin_step(steps: Steps, name: str, function: object) -> Fields | None:
+    if not callable(function):
+        raise refusal(f"The step {name!r} needs a function. Write `lambda: work()` in place of `work()`.")
+    return steps.begin("step", name)
 
 
 def _wait(kind: str, name: str, time: Wait | None = None) -> Fields:

@@ -1,6 +1,6 @@
 // The steps, waits and children of a FakeClient's jobs.
 import { KontikiError, NOT_FOUND } from "../errors.js";
-import { refusal, STEP_TOO_LARGE, type FailedStep } from "../steps/errors.js";
+import { refusal, SIGNAL_REFUSED, STEP_TOO_LARGE, type FailedStep } from "../steps/errors.js";
 import { keyOf } from "../steps/steps.js";
 import type { ChildInfo, SavedStep, StepInfo, Wait } from "../steps/types.js";
 import type { JobInfo } from "../types.js";
@@ -10,7 +10,6 @@ import type { Rules } from "./rules.js";
 const STEPS_MAX = 1000;
 const BYTES_MAX = 1 << 20;
 const DEPTH_MAX = 16;
-const SIGNAL_REFUSED = 40906;
 
 interface Step extends StepInfo {
     value?: string;

@@ -5,6 +5,7 @@ import { LockLost } from "../worker-errors.js";
 
 export const NOT_HOLDER = 40904;
 export const STEP_DIFFERS = 40905;
+export const SIGNAL_REFUSED = 40906;
 export const STEPS_LOST = 40907;
 export const STEP_TOO_LARGE = 41302;
 

@@ -2,7 +2,7 @@ import type { NameOf, ResultOf } from "../job-types.js";
 import type { Queue } from "../queue.js";
 import type { Caller } from "../transport.js";
 import type { Place } from "../types.js";
-import { listChildren, signalRequest } from "./shown.js";
+import { listChildren, sendSignal } from "./shown.js";
 import type { Child, ChildArguments, ChildInfo, ChildOptions } from "./types.js";
 
 /** A part of `Queue`: its calls for the steps and the children of jobs. */
@@ -33,9 +33,10 @@ export abstract class QueueOfSteps<Jobs> {
      *
      * @throws {KontikiError} With status 404, the job is unknown. With 409, it has ended, its wait has timed out, or the
      * signal has another value already.
+     * @throws {Unavailable} With `mayHaveEffect`, the job may have got the signal.
      */
     async signal(job: Place | string, name: string, value?: unknown): Promise<void> {
-        await this.route.caller.call(signalRequest(this.route.topic, job, name, value));
+        await sendSignal(this.route.caller, this.route.topic, [job, name], value);
     }
 
     /** Lists the children of an unfinished job's call, and reads further pages on demand. */

@@ -1,22 +1,43 @@
 // The calls of a queue that concern the steps and children of its jobs.
 import { checkBatchName } from "../batch-fields.js";
 import { checkOptions, checkText } from "../checks.js";
+import { KontikiError, NOT_FOUND, Unavailable } from "../errors.js";
 import { decode, encode } from "../json.js";
-import type { Caller, Request } from "../transport.js";
+import type { Caller } from "../transport.js";
 import type { Place } from "../types.js";
+import { SIGNAL_REFUSED } from "./errors.js";
 import type { ChildInfo, StepInfo } from "./types.js";
 import { VALUE_BYTES_MAX } from "./values.js";
 
 const PAGE_CHILDREN = 500;
 
-/** A repeat of the same value succeeds. */
-export function signalRequest(topic: string, job: Place | string, name: string, value: unknown): Request {
+/** A repeat of the same value succeeds, unless the signal has let the job end meanwhile. */
+export async function sendSignal(
+    caller: Caller,
+    topic: string,
+    [job, name]: [Place | string, string],
+    value: unknown,
+): Promise<void> {
     const fields = {
         name: checkBatchName("The name of a signal", name),
         value: encode("A signal", value, VALUE_BYTES_MAX),
     };
     const path = `/api/queues/${topic}/jobs/signal`;
-    return { method: "POST", path, body: JSON.stringify({ ...naming(job), ...fields }), isIdempotent: true };
+    const body = JSON.stringify({ ...naming(job), ...fields });
+    let hasLostAnswer = false;
+    try {
+        await caller.call({ method: "POST", path, body, onLostAnswer: () => (hasLostAnswer = true) });
+    } catch (cause) {
+        if (!(
+            hasLostAnswer &&
+            cause instanceof KontikiError &&
+            [SIGNAL_REFUSED, NOT_FOUND].includes(cause.code ?? 0)
+        )) {
+            throw cause;
+        }
+        const problem = "An answer was lost, so the job may have got the signal.";
+        throw new Unavailable(`${problem} Its repeat was refused: ${cause.message}`, { cause });
+    }
 }
 
 export async function* listChildren(
