@@ -419,11 +419,14 @@ class FakeClient(Client):
         _note_try(entry, "running")
         cause = None
         try:
-            yield worker._handlers.of(job) if job.name in worker._handlers else UNKNOWN, job
+            try:
+                yield worker._handlers.of(job) if job.name in worker._handlers else UNKNOWN, job
+            except Suspended:
+                if job._hold.steps is None or not job._hold.steps.verdict:
+                    raise
+                steps.wait(entry, job._hold.steps.verdict)
+                return _note_try(entry, "returned")
         except BaseException as error:
-            if isinstance(error, Suspended) and job._hold.steps is not None and job._hold.steps.verdict:
-                _note_try(entry, "returned")
-                return steps.wait(entry, job._hold.steps.verdict)
             cause = "rejected" if rejects(ungrouped(error)) else "tries"
             entry.update(state="dead", last_error=short_line(line_of(error)))
             note_failed_step(entry, failed_step_of(error))

@@ -97,6 +97,7 @@ class Steps:
         self._interrupted: set[str] = set()
         self._waits: list[Fields] = []
         self._failures: list[BaseException] = []
+        self._failure_beside_wait: Exception | None = None
         self._is_stopped = False
 
     def begin(self, kind: str, name: str) -> Fields | None:
@@ -128,12 +129,16 @@ class Steps:
         self._is_stopped = self._is_stopped or self._link.is_stopping()
         return self._is_stopped
 
+    def must_stop_at_cursor(self) -> bool:
+        """The caller may be a thread of a running step, which would then wait for itself."""
+        return (self._outer_step() is not None or not self._running) and self.must_stop()
+
     def check_thread(self) -> None:
         if self._hold.check is not None:
             self._hold.check()
 
     @contextmanager
-    def entered(self) -> Iterator[None]:
+    def entered(self, *, is_step: bool = False) -> Iterator[None]:
         """No wait unwinds the handler during the block. A running step may always save the cursor."""
         is_inner = self._outer_step() is not None
         if not is_inner:
@@ -144,6 +149,8 @@ class Steps:
             yield
         except Exception as error:
             self._noted(error)
+            if is_step and self._waits:
+                self._failure_beside_wait = self._failure_beside_wait or error
             raise
         finally:
             self.gate.leave()
@@ -227,6 +234,8 @@ class Steps:
             # The failure of a step must not stay hidden for as long as a wait beside it lasts.
             if error is None or (has_unwound and not any(one is failure for one in with_causes(error)
                                                          for failure in self._failures)):
+                if self._failure_beside_wait is not None:
+                    raise self._failure_beside_wait
                 self.verdict = [] if self._is_stopped else self._waits
                 if not isinstance(error, Suspended):
                     raise self._suspension() from None

@@ -36,7 +36,7 @@ class Stepping:
         steps.check_thread()
         if steps.must_stop():
             steps.unwind()
-        with steps.entered():
+        with steps.entered(is_step=True):
             with steps.running(name):
                 value = function()
             if inspect.iscoroutine(value):
@@ -59,7 +59,7 @@ class Stepping:
             return steps.value(saved)
         if steps.must_stop():
             await steps.unwind_async()
-        with steps.entered():
+        with steps.entered(is_step=True):
             with steps.running(name):
                 value = function()
                 if inspect.isawaitable(value):
@@ -103,7 +103,7 @@ class Stepping:
         steps.check_thread()
         with steps.entered():
             steps.saving_cursor(value)()
-        if steps.must_stop():
+        if steps.must_stop_at_cursor():
             steps.unwind()
 
     async def save_cursor_async(self, value: object) -> None:

@@ -148,7 +148,7 @@ class Task(Generic[Arguments, Result]):
     async def _run_async(self, job: Job[Any]) -> object:
         args, kwargs = arguments_of(job)
         job._hold.declare = self._app._declare_known
-        async with own_connections() if self._app._cares_for_django else nullcontext():
+        async with own_connections(job) if self._app._cares_for_django else nullcontext():
             return await cast(Any, self._function)(*args, **kwargs)
 
 

@@ -51,10 +51,11 @@ def fresh_connections(job: Job[Any]) -> Iterator[None]:
 
 
 @asynccontextmanager
-async def own_connections() -> AsyncIterator[None]:
+async def own_connections(job: Job[Any]) -> AsyncIterator[None]:
     """Like a request under ASGI, each coroutine has its own thread for the database."""
     from asgiref.sync import ThreadSensitiveContext, sync_to_async
     from django.db import connections
+    job._hold.check = _refuse_step_in_transaction
     async with ThreadSensitiveContext():
         try:
             yield

@@ -165,7 +165,7 @@ def _run(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
 
 
 async def _run_async(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
-    async with own_connections():
+    async with own_connections(job):
         attempt = await sync_to_async(Attempt)(backend, task, job)
         try:
             async with job._hold:

@@ -39,6 +39,7 @@ export class Steps {
     readonly #used = new Set<string>();
     readonly #waits: Wait[] = [];
     readonly #failures = new Set<unknown>();
+    #failureBesideWait?: { error: unknown };
     #running = 0;
     /** Invariant: it is unset while no step runs. */
     #idle?: PromiseWithResolvers<void>;
@@ -80,6 +81,9 @@ export class Steps {
                 const value = textOf(subject, await this.#run(name, work));
                 const answer = await this.#send<Partial<SavedStep>>("steps", { action: "save", name, value });
                 return valueOf(subject, answer.value ?? value, answer.value_base64);
+            }).catch((error: unknown) => {
+                if (this.#waits.length > 0 && !(error instanceof Suspended)) this.#failureBesideWait ??= { error };
+                throw error;
             });
         });
     }
@@ -137,6 +141,7 @@ export class Steps {
         if (this.#waits.length === 0 && !this.#isStopped) return;
         // The failure of a step must not stay hidden for as long as a wait beside it lasts.
         if (failure && !(hasUnwound && withCauses(failure.error).isDisjointFrom(this.#failures))) return;
+        if (this.#failureBesideWait) throw this.#failureBesideWait.error;
         this.verdict = this.#isStopped ? [] : this.#waits;
         throw failure?.error instanceof Suspended ? failure.error : this.#suspension();
     }
@@ -239,7 +244,7 @@ export class Steps {
         const outcome: Promise<Value> = work().catch((error: unknown) => {
             if (!(error instanceof Suspended)) this.#failures.add(error);
             const isOwn = error instanceof Suspended || error instanceof Aborted || failedStepOf(error) !== undefined;
-            if (isOwn || this.#isOver) outcome.catch(() => {});
+            if (isOwn || this.#isOver || error === this.#failureBesideWait?.error) outcome.catch(() => {});
             throw error;
         });
         return outcome;
