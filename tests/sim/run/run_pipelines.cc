@@ -12,6 +12,7 @@ bool Run::set_up_pipelines() {
                                                 has_true_clocks());
   const auto create = [&](const char* name, std::int32_t partitions, metadata::Configs configs) {
     const Uuid id = Uuid::random(prng);
+    watch_.unique.follow(id);
     if (configs.contains("queue.enable"))
       watch_.whole_logs.follow(
           id, {.name = name, .groups = {name}, .keeps_unfinished = true, .segment_bytes = 8u << 10});
