@@ -22,11 +22,15 @@ import { button, named, notice } from "./widgets.js";
 /** @param {Job[]} jobs */
 const wordsFor = (jobs) => (jobs.length === 1 ? ["the job ", named(nameOf(jobs[0]))] : [plural(jobs.length, "job")]);
 
-/** The confirmation. @param {"run" | "release" | "cancel"} verb @param {string} past @param {Job[]} jobs */
-async function change(verb, past, jobs) {
+/**
+ * The confirmation.
+ * @param {"run" | "release" | "cancel"} verb @param {string} past @param {Job[]} jobs @param {object} [more] fields
+ */
+async function change(verb, past, jobs, more) {
   const places = jobs.map(({ partition, offset }) => ({ partition, offset }));
+  const body = { jobs: places, ...more };
   /** @type {ChangedJobs} */
-  const { count: changed } = await send("POST", queuePath(jobs[0].topic, `/jobs/${verb}`), { jobs: places });
+  const { count: changed } = await send("POST", queuePath(jobs[0].topic, `/jobs/${verb}`), body);
   const rest = changed < jobs.length ? ` The state of the other ${count(jobs.length - changed)} had changed.` : "";
   return `${plural(changed, "job")} ${changed === 1 ? "is" : "are"} ${past}.${rest}`;
 }
@@ -36,7 +40,8 @@ const RUN = {
   text: "Run now",
   fits: ({ why }) => why === "delay" || why === "backoff" || why === "batch" || why === "sleep",
   make: (jobs, done) => {
-    const run = () => change("run", "due now", jobs);
+    // Since the last poll, a job may have gone on to wait for a signal.
+    const run = () => change("run", "due now", jobs, { spare_signals: true });
     const followers = jobs.filter(({ why }) => why === "batch").length;
     if (followers === 0) {
       return run()
@@ -64,7 +69,10 @@ const TIME_OUT = {
   make: (jobs, done) =>
     ask({
       title: ["Time out the wait of ", ...wordsFor(jobs)],
-      fields: [h("p", {}, "The job goes on as if its signal had not come in time. It fails unless it handles that.")],
+      fields: [
+        h("p", {}, "The job goes on as if no signal had come in time, and fails unless it handles that."),
+        h("p", {}, "This ends all signals and sleeps that it waits for."),
+      ],
       action: "Time out",
       destroys: true,
       change: () => change("run", "due now", jobs),

@@ -96,7 +96,24 @@ async function sendSignal(tab) {
 
   await tab.go("queues/orders/job?id=order-18");
   await tab.press("Run now");
-  assert.equal((await (await take("orders")).read()).at(-1)?.state, "done");
+  await tab.sees("1 job is due now.");
+  const woken = await take("orders");
+  assert.equal((await woken.read()).at(-1)?.state, "done");
+
+  await woken.wait({ kind: "sleep", name: "again", time: "30d" });
+  await tab.polls(stepsIn(tab).getByText("waiting"));
+  await tab.page.route("**/jobs/run", async (route) => {
+    // The job goes on to wait for a signal while the click is under way.
+    await post("api/queues/orders/jobs/run", { ids: ["order-18"] });
+    await (await take("orders")).wait({ kind: "signal", name: "approval" });
+    await route.continue();
+  });
+  await tab.press("Run now");
+  await tab.sees("No job has changed");
+  await tab.page.unroute("**/jobs/run");
+  await tab.press("Time out");
+  await tab.confirm("Time out");
+  assert.equal((await (await take("orders")).read()).at(-1)?.state, "timed_out");
 }
 
 /** @param {Tab} tab */

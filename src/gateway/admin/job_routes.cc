@@ -198,14 +198,17 @@ std::vector<kafka_client::JobName> job_names_in(const JsonFields& fields, std::s
 }
 
 Task<Answer> steer_queue_jobs(Call& call, kafka_client::Steer how) {
-  const json::value body = co_await call.json_body("ids jobs");
+  const std::string_view known = how == kafka_client::Steer::kRun ? "ids jobs spare_signals" : "ids jobs";
+  const json::value body = co_await call.json_body(known);
   std::string error;
-  const std::vector<kafka_client::JobName> names = job_names_in(JsonFields(body, error), error);
+  const JsonFields fields(body, error);
+  const std::vector<kafka_client::JobName> names = job_names_in(fields, error);
+  const bool spares_signals = fields.flag("spare_signals");
   co_await check_body(error);
   call.change = json_text(body);
   const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
   const kafka_client::SteeredJobs steered =
-      co_await kafka_client::steer_jobs(*call.client, queue, how, names);
+      co_await kafka_client::steer_jobs(*call.client, queue, how, names, spares_signals);
   co_return Answer(kafka_client::steered_json(steered));
 }
 

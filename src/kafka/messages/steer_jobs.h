@@ -37,6 +37,8 @@ struct SteerJobsRequest {
   bool runs_followers = false;
   // A run leaves the jobs that wait in a step, unless this is set.
   bool ends_waits = false;
+  // With ends_waits, it still leaves the jobs that wait for a signal.
+  bool spares_signals = false;
 
   friend bool operator==(const SteerJobsRequest&, const SteerJobsRequest&) = default;
   template <class V>
@@ -53,6 +55,7 @@ struct SteerJobsRequest {
     v.tagged("spares_locked", spares_locked, 1, since(0));
     v.tagged("runs_followers", runs_followers, 2, since(0));
     v.tagged("ends_waits", ends_waits, 10, since(0));
+    v.tagged("spares_signals", spares_signals, 11, since(0));
   }
 };
 

@@ -296,7 +296,8 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   const SteeringScope scope{
       .spares_locked = how == Steer::kCancel && request.state != ListJobsRequest::kUnfinished,
       .runs_followers = how == Steer::kRun && request.why == ListJobsResponse::Job::kBatch,
-      .ends_waits = how == Steer::kRun && request.why >= ListJobsResponse::Job::kSleep};
+      .ends_waits = how == Steer::kRun && request.why >= ListJobsResponse::Job::kSleep,
+      .spares_signals = request.why != ListJobsResponse::Job::kSignal};
   const bool only_ready = co_await prepare_walk(request);
   if (how == Steer::kRun && (only_ready || !can_be_run(selection.why.value_or(""))))
     co_await refuse(Code::kBadRequest,

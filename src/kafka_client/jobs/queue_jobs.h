@@ -85,9 +85,9 @@ struct SteeredJobs {
 // After a cancellation: one of the first ids also names an older job's result, which outlasts the cancelled job.
 Task<std::string> older_result_warning(Client& client, const Queue& queue, const std::vector<JobName>& names);
 // An id stands for all its jobs. If no job has changed, it fails: with Code::kNotFound if a name is unknown, and else with
-// Code::kConflict.
-Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
-                             const std::vector<JobName>& names);
+// Code::kConflict. SteeringScope explains `spares_signals`.
+Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how, const std::vector<JobName>& names,
+                             bool spares_signals = false);
 struct SteeringScope {
   // A cancellation leaves the jobs that a worker has by now.
   bool spares_locked = false;
@@ -95,6 +95,8 @@ struct SteeringScope {
   bool runs_followers = false;
   // A run also ends a sleep, times the wait for a signal out, and wakes a parent.
   bool ends_waits = false;
+  // It leaves the wait for a signal. A job may have gone on to one since the user saw it.
+  bool spares_signals = false;
 };
 // Up to 1,000 jobs of one partition. It also succeeds if none has changed, and leaves `unknown` empty.
 // With `has_locked`, the caller must outwait_held_jobs().

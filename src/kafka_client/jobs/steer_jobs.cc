@@ -109,13 +109,14 @@ Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, s
                                         .offsets = offsets,
                                         .spares_locked = scope.spares_locked,
                                         .runs_followers = scope.runs_followers,
-                                        .ends_waits = scope.ends_waits};
+                                        .ends_waits = scope.ends_waits,
+                                        .spares_signals = scope.spares_signals};
   const auto steering = steer_in(client, request, action);
   co_return co_await steering;
 }
 
-Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
-                             const std::vector<JobName>& names) {
+Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how, const std::vector<JobName>& names,
+                             bool spares_signals) {
   if (names.empty()) co_await refuse(Code::kBadRequest, "Name at least one job.");
   for (const JobName& name : names) co_await check_job_name(queue, name);
   const std::string action = fmt::format("{} jobs of the queue '{}'",
@@ -128,6 +129,7 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
   request.cancels = how == Steer::kCancel;
   request.releases = how == Steer::kRelease;
   request.runs_followers = request.ends_waits = how == Steer::kRun;
+  request.spares_signals = spares_signals;
   SteeredJobs all;
   const auto add = [&all](const SteeredJobs& more) {
     all.found += more.found;

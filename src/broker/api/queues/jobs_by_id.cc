@@ -101,15 +101,17 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
   for (const std::int64_t offset : request.offsets) query.offsets.emplace_back(offset);
   auto steer = [cancels = request.cancels, releases = request.releases, token = request.token,
                 spares_locked = request.spares_locked, runs_followers = request.runs_followers,
-                ends_waits = request.ends_waits, answer_to = std::move(done)](
-                   PartitionHost* host, const kafka::ListJobsResponse& found) mutable {
+                ends_waits = request.ends_waits, spares_signals = request.spares_signals,
+                answer_to = std::move(done)](PartitionHost* host,
+                                             const kafka::ListJobsResponse& found) mutable {
     if (host == nullptr) return answer_to({.error_code = found.error_code});
     JobAdmin::Request job_admin{.cancels = cancels,
                                 .token = token,
                                 .releases = releases,
                                 .spares_locked = spares_locked,
                                 .runs_followers = runs_followers,
-                                .ends_waits = ends_waits};
+                                .ends_waits = ends_waits,
+                                .spares_signals = spares_signals};
     for (const auto& job : found.jobs) job_admin.jobs.emplace_back(job.offset);
     std::ranges::sort(job_admin.jobs);
     JobAdmin& admin = host->share()->job_admin();

@@ -139,9 +139,12 @@ void JobAdmin::steer(Request job_admin, SteeredDone done) {
       (!job_admin.cancels && !job_admin.releases && !knows_all))
     return done(ErrorCode::kRequestTimedOut, 0);
   if (job_admin.spares_locked) std::erase_if(job_admin.jobs, [this](Offset job) { return is_locked(job); });
-  if (!job_admin.cancels && !job_admin.releases && !job_admin.ends_waits)
-    std::erase_if(job_admin.jobs,
-                  [this](Offset job) { return host_.partition().steps().awaited_by(job).has_value(); });
+  if (!job_admin.cancels && !job_admin.releases)
+    std::erase_if(job_admin.jobs, [&](Offset job) {
+      const auto awaited = host_.partition().steps().awaited_by(job);
+      return awaited &&
+             (!job_admin.ends_waits || (job_admin.spares_signals && *awaited == StepKind::kSignal));
+    });
   std::vector<Offset> parked = job_admin.jobs;
   std::erase_if(parked, [known](Offset job) { return !known->parked().offsets().contains(job); });
   if (!parked.empty() && !job_admin.releases) {

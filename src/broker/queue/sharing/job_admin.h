@@ -44,6 +44,7 @@ class JobAdmin : SharePart {
     bool runs_followers = false;
     // A run also ends the waits of jobs in their steps.
     bool ends_waits = false;
+    bool spares_signals = false;  // but not those that wait for a signal
   };
   // `done` runs after the commit, with the number of jobs that have changed. REQUEST_TIMED_OUT: call again.
   // POLICY_VIOLATION: the windows have no room for further gaps.
