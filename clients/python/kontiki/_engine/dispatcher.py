@@ -153,7 +153,9 @@ class Dispatcher:
         now = clock()
         for lease in self._prefetch.pop_late(now):
             self._give_back(lease)
-        self._waiting[:0] = self._prefetch.pop(self._options.concurrency - self._running)
+        while self._running < self._options.concurrency and (oldest := self._prefetch.pop_oldest()):
+            if not self._admit(oldest, now):
+                self._waiting.append(oldest)
         if self._stop.has_begun:
             self._waiting += self._prefetch.pop_all()
         if self._waiting:

@@ -40,11 +40,12 @@ class Prefetch:
     def is_late(self, lease: Lease, now: float) -> bool:
         return False
 
-    def pop(self, count: int) -> list[Lease]:
-        return [self._held.popleft() for _ in range(min(count, len(self._held)))]
+    def pop_oldest(self) -> Lease | None:
+        return self._held.popleft() if self._held else None
 
     def pop_all(self) -> list[Lease]:
-        return self.pop(len(self._held))
+        held, self._held = self._held, deque()
+        return list(held)
 
     def pop_late(self, now: float) -> list[Lease]:
         """Returns all jobs or none, because a later job must not pass one that is given back."""
