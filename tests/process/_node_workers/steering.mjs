@@ -57,7 +57,7 @@ export async function hooksWrapAddsAndRunsAndHideNoFailure() {
         },
         aroundRun: (job, next) => next().catch((error) => seen.push(`${label} sees ${error.message}`)),
     });
-    assert.throws(() => new kontiki.Client(url, { hooks: [hook] }), /aroundAdd or aroundRun/);
+    assert.throws(() => new kontiki.Client(url, { hooks: [hook] }), /aroundAdd, aroundRun or aroundStep/);
     const by = new kontiki.Client(url, { hooks: [hook("outer"), hook("inner")] });
     await assert.rejects(by.queue(name).add("forgotten"), /without calling next/);
     const added = await by.queue(name).add("job", 7);

@@ -160,8 +160,9 @@ export class Runner {
         const named = this.handlers.find(job.name);
         const handler = delivery.limits ? { ...named, ...delivery.limits } : named;
         const [now, { startBy }] = [nowMs(), delivery];
+        const moreTries = DeliveredJob.moreTries(job);
         const isLate = startBy !== undefined && (this.#isLate || now >= startBy);
-        if (this.#isStopping || isLate || !this.#slots.at(slot).start(now, job, handler)) {
+        if (this.#isStopping || isLate || !this.#slots.at(slot).start(now, job.attempt, handler, moreTries)) {
             if (startBy === undefined) return GIVE_BACK;
             this.#giveBackHeld();
             return KEEP_PLACE;

@@ -1,4 +1,4 @@
-import { DeliveredJob, PROGRESS_BYTES_MAX } from "./delivery.js";
+import { PROGRESS_BYTES_MAX } from "./delivery.js";
 import type { Handler } from "./handlers.js";
 import type { Taken } from "./lease.js";
 import { acceptWith, failure, TIMEOUT_REASON, type Verdict } from "./verdict.js";
@@ -77,12 +77,12 @@ export class Slot {
     // For the Runner.
 
     /** Returns false if the job was aborted before its start, or if its lock may have ended. */
-    start(now: number, job: DeliveredJob, { timeoutMs, tries, backoffMs }: Handler): boolean {
+    start(now: number, attempt: number, { timeoutMs, tries, backoffMs }: Handler, moreTries = 0): boolean {
         if (now >= this.#times[Time.LockEnd]!) return false;
         this.#times[Time.Timeout] = now + timeoutMs;
         this.#times[Time.Backoff] = typeof backoffMs === "number" ? backoffMs : NaN;
-        this.#words[Word.IsLastTry] = Number(job.attempt >= tries);
-        this.#words[Word.MoreTries] = DeliveredJob.moreTries(job) ?? 0;
+        this.#words[Word.IsLastTry] = Number(attempt >= tries);
+        this.#words[Word.MoreTries] = moreTries;
         return this.#change(State.Waiting, State.Running);
     }
 
