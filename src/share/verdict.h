@@ -28,8 +28,8 @@ struct Verdicts {
     ResultKind result_kind = ResultKind::kNull;  // of an acceptance
     std::string result = {};
     std::optional<std::string> progress = {};  // of an extension
-    // A dead letter names this step as failed.
-    std::optional<StepKey> failed_step = {};
+    // A dead letter names these steps as failed.
+    std::vector<StepKey> failed_steps = {};
     std::int16_t tries = 0;  // of a release: its handler allows the job so many
   };
   std::string member = {};  // each take has its own

@@ -25,11 +25,11 @@ from ._fake_batches import Entry, FakeBatches, is_step_of
 from ._fake_refusals import mistakes_in
 from ._fake_rules import DROPPED_RESULT, FakeRules
 from ._fake_schedules import FakeSchedules
-from ._fake_steps import FakeSteps, note_failed_step, steps_after_redrive
+from ._fake_steps import FakeSteps, note_failed_steps, steps_after_redrive
 from ._flow import REASON_OF_DEAD_FOLLOWER
 from ._flow_marks import BEGINS_FLOW, ON_FAILURE, pop_marks
 from ._hooks import Hook
-from ._job import Job, failed_step_of, rejects, ungrouped
+from ._job import Job, failed_steps_of, rejects, ungrouped
 from ._limits import pop_limits
 from ._login import Login
 from ._steps.errors import Suspended
@@ -429,7 +429,7 @@ class FakeClient(Client):
         except BaseException as error:
             cause = "rejected" if rejects(ungrouped(error)) else "tries"
             entry.update(state="dead", last_error=short_line(line_of(error)))
-            note_failed_step(entry, failed_step_of(error))
+            note_failed_steps(entry, failed_steps_of(job, error))
             _note_try(entry, "rejected" if cause == "rejected" else "failed")
             worker._journal.tell("failed", job, error, True)
             if "caller" not in entry or not isinstance(error, Exception):

@@ -182,9 +182,10 @@ def steps_after_redrive(entry: Entry) -> dict[tuple[bool, str], Step]:
     return steps
 
 
-def note_failed_step(entry: Entry, step: dict[str, str] | None) -> None:
-    if step is not None and _key(step) in entry.get("saved", {}):
-        entry["saved"][_key(step)]["is_failed"] = True
+def note_failed_steps(entry: Entry, steps: list[dict[str, str]]) -> None:
+    for step in steps:
+        if _key(step) in entry["saved"]:
+            entry["saved"][_key(step)]["is_failed"] = True
 
 
 def _key(step: Step) -> tuple[bool, str]:

@@ -16,7 +16,7 @@ from ._errors import Aborted, KontikiError
 from ._flow_marks import Role, pop_marks
 from ._limits import Limits, pop_limits
 from ._steps.delivery import Hold
-from ._steps.errors import is_lasting, step_of, with_causes
+from ._steps.errors import is_lasting
 from ._steps.methods import Stepping
 from ._time import Wait
 from ._types import Priority, When
@@ -180,9 +180,9 @@ def rejects(error: BaseException | None) -> bool:
     return isinstance(error, Reject) or is_lasting(error)
 
 
-def failed_step_of(error: BaseException) -> dict[str, str] | None:
-    """Names the step that a redrive repeats."""
-    return next(filter(None, map(step_of, with_causes(error))), None)
+def failed_steps_of(job: Job[Any], error: BaseException) -> list[dict[str, str]]:
+    """Names the steps that a redrive repeats."""
+    return [] if job._hold.steps is None else job._hold.steps.failed_steps(error)
 
 
 def abort(job: Job[Any], reason: Aborted) -> None:

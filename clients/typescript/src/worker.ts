@@ -4,7 +4,6 @@ import { hostname } from "node:os";
 
 import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { Client } from "./client.js";
-import type { Delivery } from "./engine/delivery.js";
 import { Handlers } from "./engine/handlers.js";
 import { Runner } from "./engine/runner.js";
 import { watchSignals } from "./engine/signals.js";
@@ -200,8 +199,8 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         return {
             queues: this.#runner.plan.queues.map((queue) => queue.replace(/:.*/, "")),
             group: this.#runner.plan.group,
-            run: (delivery: Delivery, onProgress: (text: string) => void) =>
-                new AsyncResource("KontikiJob").runInAsyncScope(() => this.#handlers.runInline(delivery, onProgress)),
+            run: (...given: Parameters<Handlers["runInline"]>) =>
+                new AsyncResource("KontikiJob").runInAsyncScope(() => this.#handlers.runInline(...given)),
         };
     }
 }

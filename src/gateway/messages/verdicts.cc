@@ -93,14 +93,23 @@ Outcome<> read_report(const JsonFields& fields, Verdict& verdict) {
   return read_bounded_text(fields, "progress", Request::kProgressBytesMax, verdict.progress);
 }
 
-void read_failed_step(const JsonFields& fields, Verdict& verdict, std::string& error) {
-  const JsonFields step(fields.field("failed_step"), error);
+void read_failed_step(const json::value& given, Verdict& verdict, std::string& error) {
+  const JsonFields step(given, error);
   const auto kind = kafka_client::step_kind_named(step.text("kind"));
-  verdict.failed_step = step.text("name");
-  verdict.failed_step_kind = kind.value_or(StepKind::kValue);
-  if ((kind != StepKind::kSignal && kind != StepKind::kCall) ||
-      !kafka_client::check_step_name(verdict.failed_step))
+  const std::string name(step.text("name"));
+  if ((kind != StepKind::kSignal && kind != StepKind::kCall) || !kafka_client::check_step_name(name))
     error = R"("failed_step" must have the "kind" signal or call, and the "name" of that step)";
+  verdict.failed_steps.push_back({static_cast<std::int8_t>(kind.value_or(StepKind::kValue)), name});
+}
+
+// It is one step, or a list of those that have failed together.
+void read_failed_steps(const json::value& given, Verdict& verdict, std::string& error) {
+  if (!given.is_array()) return read_failed_step(given, verdict, error);
+  if (given.get_array().size() > kJobStepsMax) {
+    error = fmt::format(R"("failed_step" may list {} steps)", kJobStepsMax);
+    return;
+  }
+  for (const json::value& one : given.get_array()) read_failed_step(one, verdict, error);
 }
 
 // `like` lacks its receipt.
@@ -126,7 +135,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   if (fields.has("reason")) set_reason(like, fields.text("reason"));
   if (Outcome<> read = read_report(fields, like); !read) return read;
   like.keeps_place = fields.flag("keep_place");
-  if (fields.has("failed_step")) read_failed_step(fields, like, error);
+  if (fields.has("failed_step")) read_failed_steps(fields.field("failed_step"), like, error);
   if (fields.has("tries")) like.tries = static_cast<std::int16_t>(fields.number("tries", 1, kOwnTriesMax));
   const bool has_time = fields.has(named.time);
   const std::string_view time = has_time ? fields.text(named.time) : "";
@@ -171,7 +180,7 @@ Outcome<> drop_repeats(std::vector<Verdict>& verdicts) {
            (one.kind != next.kind || one.ms != next.ms || one.reason != next.reason ||
             one.result != next.result || one.result_error != next.result_error ||
             one.progress != next.progress || one.keeps_place != next.keeps_place ||
-            one.failed_step != next.failed_step || one.tries != next.tries);
+            one.failed_steps != next.failed_steps || one.tries != next.tries);
   });
   if (conflict != verdicts.end())
     return refuse(Code::kBadRequest,

@@ -46,6 +46,18 @@ struct SettleJobsRequest {
   // The offset of a verdict of kind 5 for all records that its member holds in the partition.
   static constexpr std::int64_t kWholeTake = -1;
 
+  struct FailedStep {
+    std::int8_t kind = 0;  // a StepKind
+    std::string name = {};
+
+    friend bool operator==(const FailedStep&, const FailedStep&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("kind", kind);
+      v("name", name);
+    }
+  };
+
   struct Verdict {
     std::int32_t partition_index = 0;
     std::int64_t offset = 0;
@@ -64,10 +76,9 @@ struct SettleJobsRequest {
     SentTaker taker = {};                // that of the take
     // It takes the place of `ms`, which is then INT32_MAX, so that an older broker refuses the verdict.
     std::int64_t long_ms = 0;
-    // A release or a rejection may name the wait or the call that has failed, with its StepKind. If the job becomes a
-    // dead letter, its redrive repeats that step.
-    std::string failed_step = {};
-    std::int8_t failed_step_kind = 0;
+    // A release or a rejection may name the waits and calls that have failed. If the job becomes a dead letter, its
+    // redrive repeats them.
+    std::vector<FailedStep> failed_steps = {};
     std::int16_t tries = 0;  // kind 2: the job's handler allows so many tries, if the queue has fewer
 
     std::int64_t time_ms() const { return long_ms > 0 ? long_ms : ms; }
@@ -89,8 +100,7 @@ struct SettleJobsRequest {
       v.tagged("progress", progress, 5, since(0));
       v.tagged("taker", taker, 6, since(0));
       v.tagged("long_ms", long_ms, 7, since(0));
-      v.tagged("failed_step", failed_step, 10, since(0));
-      v.tagged("failed_step_kind", failed_step_kind, 11, since(0));
+      v.tagged("failed_steps", failed_steps, 10, since(0));
       v.tagged("tries", tries, 12, since(0));
     }
   };

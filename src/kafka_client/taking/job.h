@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace kontiki::kafka_client {
 
@@ -46,9 +47,8 @@ struct Verdict {
   std::optional<Slice> result = {};    // kAccept
   std::string result_error = {};       // kAccept: why there is no result
   std::optional<Slice> progress = {};  // kExtend
-  // If the job becomes a dead letter, its redrive repeats this wait or call.
-  std::string failed_step = {};
-  StepKind failed_step_kind = StepKind::kValue;
+  // If the job becomes a dead letter, its redrive repeats these waits and calls.
+  std::vector<kafka::SettleJobsRequest::FailedStep> failed_steps = {};
   std::int16_t tries = 0;  // kRelease: the job's handler allows so many tries, if the queue has fewer
 };
 

@@ -73,8 +73,7 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
           one.progress,
           one.receipt.sent_taker(),
           is_long ? ms : 0,
-          one.failed_step,
-          static_cast<std::int8_t>(one.failed_step_kind),
+          one.failed_steps,
           one.tries};
 }
 

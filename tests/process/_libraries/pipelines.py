@@ -27,6 +27,24 @@ def calls_run_at_once(stage):
     same((stage.result(job), sorted(stage.ran())), ([[1, 2]], ["a", "b"]))
 
 
+def one_redrive_repeats_the_calls_that_have_failed_together(stage):
+    if not stage.is_concurrent:
+        return
+    # A call of the idle queue fails at the purge, so all three have failed before the parent wakes.
+    handled = ["catch", ["call", "handled", "other", ["reject"]], step("fallback")]
+    job = stage.run(handled, ["together", *(["call", name, "idle", ["value", name]] for name in "abc")])
+    until("the parent waits for three calls", lambda: len(stage.shown(job, state="waiting")["steps"]) == 5)
+    stage.ask("pause")
+    same(stage.ask("purge", queue="idle"), 3)
+    until("all calls have failed", lambda: [one["state"] for one in stage.shown(job)["steps"]].count("failed") == 4)
+    stage.ask("resume")
+    same(sorted(one["name"] for one in stage.dies(job, "ChildFailed")["steps"] if one.get("is_failed")), list("abc"))
+    stage.redrive(job)
+    stage.shown(job, state="waiting", why="children")
+    same((stage.ask("purge", queue="idle"), stage.ran()), (3, ["fallback"]))
+    stage.dies(job, "ChildFailed")
+
+
 def a_wrong_call_stores_no_child(stage):
     good = child(["note", "stored"])
     for children, text in (
@@ -170,6 +188,7 @@ EVERYWHERE = (
     a_call_wakes_its_parent_once_with_the_results_in_order, calls_run_at_once, a_wrong_call_stores_no_child,
     a_replayed_call_must_have_the_same_children, each_end_of_a_child_raises_in_its_parent,
     results_beyond_a_mebibyte_fail_the_call, a_hook_runs_at_each_failure_and_in_a_step_only_once,
+    one_redrive_repeats_the_calls_that_have_failed_together,
     a_handled_failure_is_not_repeated, a_pipeline_has_one_letter_and_its_redrive_runs_only_the_failed,
     the_end_of_a_call_cancels_all_descendants, calls_are_nested_sixteen_deep, no_limit_and_no_key_leads_to_a_deadlock,
 )

@@ -106,8 +106,9 @@ def a_failed_step_is_not_hidden_by_a_wait_beside_it(stage):
     failing = ["step", "mail", ["each", ["unlatch", "begun"], ["pause", 0.2], ["reject"]]]
     stage.dies(stage.run(["together", failing, ["each", ["hold", "begun"], ["wait_for", "never"]]]), "on purpose")
     stage.dies(stage.run(["together", ["wait_for", "never"], ["swallow", failing]] if stage.is_concurrent else
-                         ["together", ["each", ["hold", "second"], ["wait_for", "never"]],
-                          ["step", "mail", ["each", ["unlatch", "second"], ["pause", 1], ["reject"]]]]), "on purpose")
+                         ["together", ["each", ["hold", "second"], ["unlatch", "waits"], ["wait_for", "never"]],
+                          ["step", "mail", ["each", ["unlatch", "second"], ["hold", "waits"], ["pause", 1],
+                                            ["reject"]]]]), "on purpose")
 
 
 def waits_cost_no_try(stage):

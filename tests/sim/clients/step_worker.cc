@@ -247,8 +247,8 @@ void StepWorker::add_children(std::vector<kafka::CallChildrenResponse::Child> le
 void StepWorker::settle(share::VerdictKind kind, const std::string& failed_call) {
   kafka::SettleJobsRequest::Verdict verdict = delivery_;
   verdict.kind = static_cast<std::int8_t>(kind);
-  verdict.failed_step = failed_call;
-  if (!failed_call.empty()) verdict.failed_step_kind = static_cast<std::int8_t>(StepKind::kCall);
+  if (!failed_call.empty())
+    verdict.failed_steps.push_back({static_cast<std::int8_t>(StepKind::kCall), std::string(failed_call)});
   if (runs_children_ && kind == share::VerdictKind::kAccept)
     verdict.result = Slice::copy_of(as_bytes(job_.substr(0, job_.find(kBeforeCallId))));
   Wire* wire = client_.wire_to(client_.place(topic_, delivery_.partition_index).leader);

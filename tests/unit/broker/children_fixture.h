@@ -105,10 +105,11 @@ class ChildrenFixture : public StepsFixture {
   }
   // `failed` names the call that a redrive repeats.
   void reject(const Job& job, std::string error, std::string failed = {}) {
+    std::vector<kafka::SettleJobsRequest::FailedStep> steps;
+    if (!failed.empty()) steps.push_back({static_cast<std::int8_t>(StepKind::kCall), std::move(failed)});
     settle(job, {.kind = static_cast<std::int8_t>(share::VerdictKind::kReject),
                  .reason = std::move(error),
-                 .failed_step = std::move(failed),
-                 .failed_step_kind = static_cast<std::int8_t>(StepKind::kCall)});
+                 .failed_steps = std::move(steps)});
   }
   void cancel(const QueuePlace& place, std::int64_t job) {
     EXPECT_EQ(

@@ -77,13 +77,12 @@ class StepsFixture : public QueuesTest {
   }
   // `failed` names a wait for a signal.
   share::Ruling say(share::VerdictKind kind, const Held& job, const std::string& failed = {}) {
-    const kafka::SettleJobsRequest::Verdict verdict{
-        .offset = job.offset,
-        .delivery_count = job.deliveries,
-        .member_id = job.member,
-        .kind = static_cast<std::int8_t>(kind),
-        .failed_step = failed,
-        .failed_step_kind = static_cast<std::int8_t>(StepKind::kSignal)};
+    kafka::SettleJobsRequest::Verdict verdict{.offset = job.offset,
+                                              .delivery_count = job.deliveries,
+                                              .member_id = job.member,
+                                              .kind = static_cast<std::int8_t>(kind)};
+    if (!failed.empty())
+      verdict.failed_steps.push_back({static_cast<std::int8_t>(StepKind::kSignal), failed});
     const auto result = ask(kafka::SettleJobsRequest{"t", topic_id(), {verdict}}).results.at(0);
     EXPECT_EQ(result.error_code, kafka::ErrorCode::kNone);
     return static_cast<share::Ruling>(result.ruling);

@@ -7,7 +7,7 @@ from typing import Any
 
 from .._encoder import Encoder, bounded_json
 from .._errors import KontikiError, LockLost
-from .._job import Job, Snooze, failed_step_of, ungrouped
+from .._job import Job, Snooze, failed_steps_of, ungrouped
 from .._steps.errors import NOT_HOLDER, STEPS_LOST
 from .coroutines import Coroutines
 from .handlers import Handler, Handlers
@@ -70,7 +70,7 @@ class Caller:
             return GIVE_BACK
         if isinstance(error, asyncio.CancelledError) and self.is_stopping():
             return GIVE_BACK  # asyncio.run cancels all tasks at its end
-        verdict = handler.failure(job, reason_of(error), error)._replace(failed_step=failed_step_of(error))
+        verdict = handler.failure(job, reason_of(error), error)._replace(failed_steps=failed_steps_of(job, error))
         on_failure(error, verdict)
         return verdict
 

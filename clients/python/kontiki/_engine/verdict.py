@@ -20,7 +20,7 @@ class Verdict(NamedTuple):
     result_error: str | None = None
     keep_place: bool = False
     tries: int | None = None  # a release allows its job so many, although the queue has fewer
-    failed_step: dict[str, str] | None = None  # a redrive repeats it
+    failed_steps: list[dict[str, str]] | None = None  # a redrive repeats them
     waits: list[dict[str, Any]] | None = None  # for the kind "wait", which has a request of its own
 
     @property
@@ -31,7 +31,7 @@ class Verdict(NamedTuple):
     def own_fields(self) -> dict[str, object]:
         """The fields that the receipts of a request cannot share."""
         fields = (("result", self.result), ("result_error", self.result_error), ("keep_place", self.keep_place),
-                  ("tries", self.tries), ("failed_step", self.failed_step))
+                  ("tries", self.tries), ("failed_step", self.failed_steps))
         return {name: value for name, value in fields if value}
 
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from .._errors import KontikiError, LockLost, WaitTimeout
 from .._hooks import Hook, surrounded
 from .._time import Wait
+from .burst import Burst, FailedStep
 from .children import children_of, packed, results_of
 from .errors import STEP_DIFFERS, Suspended, in_step_terms, refusal, with_causes
 from .gate import Gate
@@ -98,6 +99,7 @@ class Steps:
         self._waits: list[Fields] = []
         self._failures: list[BaseException] = []
         self._failure_beside_wait: Exception | None = None
+        self._burst = Burst()
         self._is_stopped = False
 
     def begin(self, kind: str, name: str) -> Fields | None:
@@ -112,6 +114,7 @@ class Steps:
         if saved is not None and saved["kind"] != kind:
             raise self._noted(refusal(f"The job has saved {name!r} as a {saved['kind']}, and it is now a {kind}. Give "
                                       "it a new name, or redrive the job from its start.", STEP_DIFFERS))
+        self._burst.note_begin(kind, name, None if saved is None else saved["state"])
         return None if saved is None or saved["state"] == "waiting" else saved
 
     def value(self, saved: Fields) -> Any:
@@ -240,6 +243,12 @@ class Steps:
                 if not isinstance(error, Suspended):
                     raise self._suspension() from None
 
+    def failed_steps(self, error: BaseException) -> list[FailedStep]:
+        """A redrive repeats them."""
+        unreached = (step.get("kind") in ("step", "call") and key not in self._used
+                     for key, step in self._saved.copy().items())
+        return self._burst.behind(error, unreached)
+
     def _note(self, wait: Fields | None) -> None:
         if wait is not None:
             self._waits.append(wait)
@@ -269,6 +278,7 @@ class Steps:
 
     def _noted(self, error: Exception) -> Exception:
         self._failures.append(error)
+        self._burst.note_error(error)
         return error
 
     def _send(self, route: str, body: Fields) -> Any:

@@ -17,6 +17,11 @@ Result = TypeVar("Result")
 _threads: dict[int, futures.ThreadPoolExecutor] = {}  # by process, because a fork copies no thread
 
 
+async def let_tasks_begin(turns: int = TURNS) -> None:
+    for _ in range(turns):
+        await asyncio.sleep(0)
+
+
 class Gate:
     """Counts the running steps of one delivery. No step enters once it is closed. Threads may share it."""
 
@@ -59,8 +64,7 @@ class Gate:
 
     async def close_async(self, turns: int = TURNS) -> None:
         while not self._aborted.is_set():
-            for _ in range(turns):
-                await asyncio.sleep(0)
+            await let_tasks_begin(turns)
             if (idle := self._close_if_idle()) is None:
                 return
             await asyncio.wrap_future(idle)

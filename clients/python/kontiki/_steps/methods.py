@@ -7,7 +7,8 @@ from .._new_job import NewJob
 from .._time import Wait
 from .children import Callee, ChildOptions, TaskJob
 from .delivery import Fields, Steps
-from .errors import refusal
+from .errors import ChildFailed, refusal
+from .gate import let_tasks_begin
 from .values import time_of
 
 if TYPE_CHECKING:
@@ -90,6 +91,8 @@ class Stepping:
         """Like `wait_for`, without blocking the event loop."""
         if (saved := self._steps.begin("signal", name)) is None:
             await self._steps.unwind_async(_wait("signal", name, timeout))
+        if saved["state"] == "timed_out":
+            await let_tasks_begin()
         return self._steps.value(saved)
 
     @property
@@ -173,7 +176,11 @@ class Stepping:
         steps = self._steps
         request = steps.calling(step, children, timeout)
         with steps.entered():
-            results = await steps.gate.on_thread(request)
+            try:
+                results = await steps.gate.on_thread(request)
+            except ChildFailed:
+                await let_tasks_begin()
+                raise
         if results is None:
             await steps.unwind_async(_wait("call", step))
         return results

@@ -5,6 +5,7 @@ import { KontikiError } from "../errors.js";
 import type { Job } from "../job.js";
 import { encode, parseExactly, parseObject, roundingError } from "../json.js";
 import { limitIn, type Limits } from "../limits.js";
+import type { FailedStep } from "../steps/errors.js";
 import type { Link } from "../steps/link.js";
 import { Steps } from "../steps/steps.js";
 import type { CallOptions, Child, SavedStep, Timeout } from "../steps/types.js";
@@ -200,6 +201,11 @@ export class DeliveredJob implements Job {
         if (job.#isOver) return undefined;
         job.#isOver = true;
         return job.#madeSteps?.end(failure);
+    }
+
+    static failedSteps(job: DeliveredJob, error: unknown): FailedStep[] | undefined {
+        const steps = job.#madeSteps?.failedSteps(error);
+        return steps?.length ? steps : undefined;
     }
 
     /** Gives the verdict of a handler that has unwound for a wait or a stop. */

@@ -7,7 +7,7 @@ import { around, type Hook } from "../hooks.js";
 import { Reject, rejects, Retry, Snooze, ungrouped, type Job } from "../job.js";
 import { encode } from "../json.js";
 import type { Queue } from "../queue.js";
-import { failedStepOf, NOT_HOLDER, STEPS_LOST } from "../steps/errors.js";
+import { NOT_HOLDER, STEPS_LOST, type FailedStep } from "../steps/errors.js";
 import type { Link } from "../steps/link.js";
 import { LockLost, ResultLost, UnknownName } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
@@ -115,12 +115,12 @@ export class Handlers {
             const ownWaitMs = isDead || error instanceof Retry ? undefined : this.#waitMs(backoffMs, job, error);
             const waitMs = error instanceof Retry ? error.waitMs : ownWaitMs;
             const fate = { isLast, waitMs, tries: DeliveredJob.moreTries(job) };
-            return { ...failure(reason, fate), failed_step: failedStepOf(error) };
+            return { ...failure(reason, fate), failed_step: DeliveredJob.failedSteps(job, thrown) };
         }
     }
 
     /** Rejects with the handler's error. */
-    async runInline(delivery: Delivery, onProgress: (text: string) => void): Promise<Verdict> {
+    async runInline(delivery: Delivery, onProgress: (text: string) => void, onFailure?: (steps: FailedStep[]) => void): Promise<Verdict> {
         const job = new DeliveredJob(delivery, this, onProgress);
         const handler = this.find(job.name);
         try {
@@ -131,6 +131,7 @@ export class Handlers {
         } catch (error) {
             const suspension = DeliveredJob.suspension(job);
             if (suspension) return suspension;
+            onFailure?.(DeliveredJob.failedSteps(job, error) ?? []);
             this.log.tellFailure(job, error, true);
             throw error;
         }

@@ -19,7 +19,7 @@ export interface Verdict {
     result_error?: string;
     /** A release allows its job so many, although the queue has fewer. */
     tries?: number;
-    failed_step?: FailedStep;
+    failed_step?: FailedStep[];
     /** For the kind "wait", which has a request of its own. */
     waits?: Wait[];
 }

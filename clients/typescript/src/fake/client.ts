@@ -9,7 +9,7 @@ import type { JobTypes, Untyped } from "../job-types.js";
 import { checkLetterFilter, type Action, type RedriveOptions } from "../letters.js";
 import { Queue } from "../queue.js";
 import { listSchedules, type ScheduleInfo } from "../schedules.js";
-import { failedStepOf } from "../steps/errors.js";
+import type { FailedStep } from "../steps/errors.js";
 import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
 import type { QueueInfo, QueueRules } from "../types.js";
@@ -147,8 +147,9 @@ export class FakeClient extends Client {
         const { id, priority, batch, after } = job;
         const [steps, isChild] = [store.steps.forHandler(entry), store.steps.isChild(entry)];
         const message = { ...info, priority, batch, after, delivery_count: 1, receipt: String(info.offset), steps };
+        let failed: FailedStep[] = [];
         try {
-            const verdict = await run({ ...deliveryOf(message, true, "", true), id }, (text) => (info.progress = text));
+            const verdict = await run({ ...deliveryOf(message, true, "", true), id }, (text) => (info.progress = text), (named) => (failed = named));
             if (verdict.waits) {
                 store.suspend(entry, verdict.waits);
                 return "waits";
@@ -161,7 +162,7 @@ export class FakeClient extends Client {
             store.change(entry, { state: "finished", outcome: "accepted", result, result_error }, "accepted");
         } catch (error) {
             const [last_error, isRejected] = [shortLine(reasonOfFailure(error)), rejects(ungrouped(error))];
-            store.steps.noteFailure(entry, isRejected ? "rejected" : "tries", failedStepOf(error));
+            store.steps.noteFailure(entry, isRejected ? "rejected" : "tries", failed);
             // A child gets no letter.
             const end = isChild ? ({ state: "finished", outcome: "dropped" } as const) : ({ state: "dead" } as const);
             store.change(entry, { ...end, last_error }, isRejected ? "rejected" : "failed");

@@ -122,9 +122,9 @@ export class FakeSteps {
         return count;
     }
 
-    noteFailure(entry: Entry, cause: "rejected" | "tries", failed: FailedStep | undefined): void {
-        const [step, role] = [failed && this.#find(entry, failed), this.#roles.get(entry)];
-        if (step) step.is_failed = true;
+    noteFailure(entry: Entry, cause: "rejected" | "tries", failed: FailedStep[]): void {
+        for (const step of failed.flatMap((one) => this.#find(entry, one) ?? [])) step.is_failed = true;
+        const role = this.#roles.get(entry);
         if (role) role.cause = cause;
     }
 

@@ -86,9 +86,9 @@ export function isLasting(error: unknown): boolean {
     return error instanceof StepRefused || stepOf(error) !== undefined;
 }
 
-/** Names the wait or the call behind this error, or behind one of its causes. */
-export function failedStepOf(error: unknown): FailedStep | undefined {
-    return [...withCauses(error)].map(stepOf).find(Boolean);
+/** Names the waits and the calls behind this error and its causes. */
+export function failedStepsOf(error: unknown): FailedStep[] {
+    return [...withCauses(error)].flatMap((one) => stepOf(one) ?? []);
 }
 
 export function withCauses(error: unknown): Set<unknown> {

@@ -8,8 +8,9 @@ import { KontikiError, WaitTimeout } from "../errors.js";
 import { around } from "../hooks.js";
 import type { Job } from "../job.js";
 import { Aborted, LockLost } from "../worker-errors.js";
+import { Burst } from "./burst.js";
 import { checkChildren, resultsOf, sendChildren } from "./children.js";
-import { failedStepOf, inStepTerms, refusal, STEP_DIFFERS, Suspended, withCauses } from "./errors.js";
+import { failedStepsOf, inStepTerms, refusal, STEP_DIFFERS, Suspended, withCauses, type FailedStep } from "./errors.js";
 import { send, type Link } from "./link.js";
 import type { Child, SavedStep, Timeout, Wait } from "./types.js";
 import { checkName, textOf, timeOf, timeoutOf, valueOf } from "./values.js";
@@ -32,6 +33,10 @@ export function keyOf({ kind, name }: Pick<SavedStep, "kind" | "name">): string 
     return `${kind === "signal" ? "signal" : "step"} ${name}`;
 }
 
+function nextTurn(): Promise<void> {
+    return new Promise((resolve) => setImmediate(resolve));
+}
+
 export class Steps {
     /** Once the handler has ended with `Suspended`: the entries of its wait. It is empty for a stop. */
     verdict?: Wait[];
@@ -40,6 +45,7 @@ export class Steps {
     readonly #waits: Wait[] = [];
     readonly #failures = new Set<unknown>();
     #failureBesideWait?: { error: unknown };
+    readonly #burst = new Burst();
     #running = 0;
     /** Invariant: it is unset while no step runs. */
     #idle?: PromiseWithResolvers<void>;
@@ -146,6 +152,13 @@ export class Steps {
         throw failure?.error instanceof Suspended ? failure.error : this.#suspension();
     }
 
+    /** A redrive repeats them. */
+    failedSteps(error: unknown): FailedStep[] {
+        const isUnreached = (step: Pick<SavedStep, "kind" | "name">) =>
+            (step.kind === "step" || step.kind === "call") && !this.#used.has(keyOf(step));
+        return this.#burst.behind(error, this.#saved.values().some(isUnreached));
+    }
+
     /** Gives the step if an earlier delivery has ended it. */
     #begin(kind: SavedStep["kind"], name: string): SavedStep | undefined {
         checkName(name);
@@ -164,6 +177,7 @@ export class Steps {
             const change = `The job has saved ${inspect(name)} as a ${saved.kind}, and it is now a ${kind}.`;
             throw refusal(`${change} Give it a new name, or redrive the job from its start.`, STEP_DIFFERS);
         }
+        this.#burst.noteBegin(saved);
         return saved?.state === "waiting" ? undefined : saved;
     }
 
@@ -225,7 +239,7 @@ export class Steps {
         } else {
             do {
                 if (this.#running > 0) await this.#nextIdle();
-                await new Promise((resolve) => setImmediate(resolve));
+                await nextTurn();
             } while (this.#running > 0);
         }
         this.#isUnwinding = true;
@@ -241,9 +255,14 @@ export class Steps {
      * process, so the outcome of a wait or of a lock never counts as one. Other errors count until the handler's end.
      */
     #watched<Value>(work: () => Promise<Value>): Promise<Value> {
-        const outcome: Promise<Value> = work().catch((error: unknown) => {
+        const outcome: Promise<Value> = work().catch(async (error: unknown) => {
+            const hasFailed = failedStepsOf(error).length > 0;
+            if (hasFailed) {
+                await this.#entered(nextTurn); // the steps beside it begin first, and no wait overtakes it
+                this.#burst.noteSeen();
+            }
             if (!(error instanceof Suspended)) this.#failures.add(error);
-            const isOwn = error instanceof Suspended || error instanceof Aborted || failedStepOf(error) !== undefined;
+            const isOwn = error instanceof Suspended || error instanceof Aborted || hasFailed;
             if (isOwn || this.#isOver || error === this.#failureBesideWait?.error) outcome.catch(() => {});
             throw error;
         });

@@ -67,9 +67,9 @@ bool has_sound_texts(const SentVerdict& verdict) {
   if (verdict.progress &&
       (kind != share::VerdictKind::kExtend || verdict.progress->size() > Request::kProgressBytesMax))
     return false;
-  if (!verdict.failed_step.empty() && (!is_wait(static_cast<StepKind>(verdict.failed_step_kind)) ||
-                                       verdict.failed_step.size() > kStepNameBytesMax))
-    return false;
+  if (verdict.failed_steps.size() > kJobStepsMax) return false;
+  for (const Request::FailedStep& step : verdict.failed_steps)
+    if (!is_wait(static_cast<StepKind>(step.kind)) || step.name.size() > kStepNameBytesMax) return false;
   if (!verdict.result && verdict.result_error.empty()) return true;
   if (kind != share::VerdictKind::kAccept) return false;
   if (!verdict.result) return verdict.result_error.size() <= Request::kReasonBytesMax;
@@ -78,8 +78,8 @@ bool has_sound_texts(const SentVerdict& verdict) {
 
 void copy_texts(const SentVerdict& verdict, share::Verdicts::Record& record) {
   if (verdict.progress) record.progress.emplace(verdict.progress->text());
-  if (!verdict.failed_step.empty())
-    record.failed_step = key_of_step(static_cast<StepKind>(verdict.failed_step_kind), verdict.failed_step);
+  for (const auto& step : verdict.failed_steps)
+    record.failed_steps.push_back(key_of_step(static_cast<StepKind>(step.kind), step.name));
   if (!verdict.result && verdict.result_error.empty()) return;
   record.result_kind = verdict.result ? share::ResultKind::kValue : share::ResultKind::kError;
   record.result = verdict.result ? verdict.result->text() : std::string_view(verdict.result_error);

@@ -101,11 +101,14 @@ void Rulings::note_failed_steps(const std::string& group, const share::Verdicts&
                                 const share::Ruled& ruled) {
   if (steps_.is_unused() || group != host_.name().topic) return;
   for (const share::Verdicts::Record& record : verdicts.records) {
-    if (!record.failed_step || host_.partition().steps().find(record.offset, *record.failed_step) == nullptr)
-      continue;
+    std::vector<StepKey> failed = record.failed_steps;
+    std::erase_if(failed, [&](const StepKey& key) {
+      return host_.partition().steps().find(record.offset, key) == nullptr;
+    });
+    if (failed.empty()) continue;
     const auto part = std::ranges::lower_bound(ruled.change.parts, record.offset, {}, &share::Part::last);
     if (part != ruled.change.parts.end() && part->first <= record.offset && part->is_dead())
-      steps_.propose({.job = record.offset, .failed = {*record.failed_step}}, nullptr);
+      steps_.propose({.job = record.offset, .failed = std::move(failed)}, nullptr);
   }
 }
 
