@@ -428,7 +428,7 @@ class FakeClient(Client):
                 return _note_try(entry, "returned")
         except BaseException as error:
             cause = "rejected" if rejects(ungrouped(error)) else "tries"
-            entry.update(state="dead", last_error=short_line(line_of(error)))
+            entry.update(state="dead", last_error=short_line(line_of(ungrouped(error))))
             note_failed_steps(entry, failed_steps_of(job, error))
             _note_try(entry, "rejected" if cause == "rejected" else "failed")
             worker._journal.tell("failed", job, error, True)

@@ -120,7 +120,11 @@ export class Handlers {
     }
 
     /** Rejects with the handler's error. */
-    async runInline(delivery: Delivery, onProgress: (text: string) => void, onFailure?: (steps: FailedStep[]) => void): Promise<Verdict> {
+    async runInline(
+        delivery: Delivery,
+        onProgress: (text: string) => void,
+        onFailure?: (steps: FailedStep[]) => void,
+    ): Promise<Verdict> {
         const job = new DeliveredJob(delivery, this, onProgress);
         const handler = this.find(job.name);
         try {

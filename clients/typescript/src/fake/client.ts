@@ -149,7 +149,11 @@ export class FakeClient extends Client {
         const message = { ...info, priority, batch, after, delivery_count: 1, receipt: String(info.offset), steps };
         let failed: FailedStep[] = [];
         try {
-            const verdict = await run({ ...deliveryOf(message, true, "", true), id }, (text) => (info.progress = text), (named) => (failed = named));
+            const verdict = await run(
+                { ...deliveryOf(message, true, "", true), id },
+                (text) => (info.progress = text),
+                (named) => (failed = named),
+            );
             if (verdict.waits) {
                 store.suspend(entry, verdict.waits);
                 return "waits";
