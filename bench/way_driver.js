@@ -12,6 +12,14 @@ const DELAY_SECONDS = 900;
 const NEEDLE = "needle";
 const SQS_BATCH_MAX = 10;
 const REQUEST_BYTES_MAX = 900_000;
+/** Redis copies a delayed job of BullMQ a million times in seconds, where adds take minutes. */
+const COPY_JOB = `
+  local prefix, id = ARGV[1], ARGV[2]
+  local due = redis.call("ZSCORE", prefix .. "delayed", id)
+  for number = 1, tonumber(ARGV[3]) do
+    redis.call("COPY", prefix .. id, prefix .. "copy-" .. number)
+    redis.call("ZADD", prefix .. "delayed", due, "copy-" .. number)
+  end`;
 
 /** @param {Promise<unknown>} call */
 const one = (call) => call.then(() => 1);
@@ -161,7 +169,12 @@ async function bullmq({ row, queue: name, size, count }) {
   await Promise.all(opened.map((part) => part.waitUntilReady()));
   /** @type {Record<string, Cell["step"]>} */
   const steps = {
-    backlog: () => fill(count, { delay: 86_400_000 }),
+    async backlog() {
+      const { id } = await queue.add("job", data, { delay: 86_400_000 });
+      const redis = new (load("ioredis"))(settings.connection);
+      await redis.eval(COPY_JOB, 0, queue.toKey(""), id, count - 1).finally(() => redis.disconnect());
+      return queue.getDelayedCount();
+    },
     add: () => one(queue.add("job", data)),
     bulk: () => fill(count),
     delayed: () => one(queue.add("job", data, { delay: DELAY_SECONDS * 1000 })),

@@ -48,7 +48,8 @@ class Walk:
         if key not in self.bullmq_queues:
             name = self.bullmq_queues[key] = f"jobs-{len(self.bullmq_queues)}"
             with self.drivers[BULLMQ].opened(Place("backlog", name, SMALL_BYTES, backlog)) as run:
-                run(0)
+                if (added := run(0)) != backlog:
+                    raise RuntimeError(f"BullMQ has {added} delayed jobs, and not {backlog}")
         return self.bullmq_queues[key]
 
     def turn(self, cell: Cell, run: Runner, seconds: float, into: Figures, passed: int = 0) -> int:
@@ -92,6 +93,11 @@ class Walk:
         return figures
 
 
+def text_of(cell: Cell, figures: Figures) -> str:
+    return (f"{','.join(vars(cell).values())}: {statistics.median(figures.rate.values):,.0f}/s, "
+            f"server {statistics.median(figures.server_us.values):,.1f} us")
+
+
 def add_row(result: Result, measured: dict[Cell, Figures]) -> None:
     """The cells have one row, size and backlog."""
     first = next(iter(measured))
@@ -101,10 +107,8 @@ def add_row(result: Result, measured: dict[Cell, Figures]) -> None:
     costs = {cell.column: statistics.median(its.total_us.values) for cell, its in measured.items()}
     best = min((cost for column, cost in costs.items() if column != BULLMQ), default=None)
     for cell, its in measured.items():
-        what = (f"{','.join(vars(cell).values())}: {statistics.median(its.rate.values):,.0f}/s, "
-                f"server {statistics.median(its.server_us.values):,.1f} us")
-        result.rows.append(Row(what, costs[cell.column], "us/item", best, "the least CPU time in Kontiki's row",
-                               at_most=None if cell.column == BULLMQ else 2))
+        result.rows.append(Row(text_of(cell, its), costs[cell.column], "us/item", best,
+                               "the least CPU time in Kontiki's row", at_most=None if cell.column == BULLMQ else 2))
 
 
 def ways(bench: Any) -> Result:
@@ -122,11 +126,17 @@ def ways(bench: Any) -> Result:
         its = list(of_backlog)
         with ExitStack() as running:
             walk = start(bench, running, {cell.column for cell in its})
-            for (row, size), of_row in groupby(its, lambda cell: (cell.row, cell.size)):
-                began = time.monotonic()
-                add_row(result, {cell: walk.measure(cell) for cell in of_row})
-                print(f"{its[0].backlog},{row},{size} took {time.monotonic() - began:.1f} s", file=sys.stderr)
+            for _, of_row in groupby(its, lambda cell: (cell.row, cell.size)):
+                add_row(result, {cell: measure_aloud(walk, cell) for cell in of_row})
     return result
+
+
+def measure_aloud(walk: Walk, cell: Cell) -> Figures:
+    """A walk takes minutes, and a failure of a later cell loses its result."""
+    began, figures = time.monotonic(), walk.measure(cell)
+    print(f"{text_of(cell, figures)}, in all {statistics.median(figures.total_us.values):,.1f} us "
+          f"({time.monotonic() - began:.1f} s)", file=sys.stderr)
+    return figures
 
 
 def start(bench: Any, running: ExitStack, columns: set[str]) -> Walk:

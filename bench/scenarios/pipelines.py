@@ -15,6 +15,7 @@ from turns import Turn
 
 CHILDREN = 10
 LARGE_PARENTS = (10_000, 1000)
+SMALL_RESULT_BYTES = 10  # A parent keeps 1 MiB of results.
 WAITING_PARENTS = 100_000
 # Parents and children ask for each other once a minute.
 IDLE_SECONDS = 60
@@ -32,7 +33,7 @@ def one_parent(children: int) -> tuple[float, float]:
         create_queues(servers, "jobs")
         before = most = servers.resident_bytes()[0]
         run = thread.submit(run_node, SCRIPT, kind="one pipeline", server=servers.brokers[0].http, queue="jobs",
-                            workers=CONCURRENCY, members=children)
+                            workers=CONCURRENCY, members=children, size=SMALL_RESULT_BYTES)
         while not run.done():
             most = max(most, *servers.resident_bytes())
             time.sleep(SAMPLE_SECONDS)
