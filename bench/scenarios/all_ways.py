@@ -14,13 +14,15 @@ from peers import bullmq
 from rig import compile_library, kontiki
 from scenarios import Line, Result, Row, Side
 from scenarios.backlogs import SMALL_BYTES
-from turns import STOLEN_SHARE_MAX
+from turns import is_quiet
 from ways import (BACKLOGS, BULLMQ, COMMANDS, HTTP, KAFKA, PYTHON, SIZES, SQS, TYPESCRIPT, USES, Cell, Place, cells,
                   page)
 from ways.drivers import Commands, Driver, KafkaClient, Runner, node_program, python_program
 from ways.queues import SHARED_BACKLOG_MIN, Queues
 
 TURNS = 3
+OTHERS_SHARE_MAX = 0.25  # The kernel's threads, which flush for the broker, count as others.
+TICKS_SECONDS = 0.02  # Linux counts the machine's CPU time in ticks.
 TURN_SHARE = 0.01  # of --seconds
 FIRST_WARMUP_TURNS = 10  # of a column's first cell, while Node compiles
 
@@ -57,14 +59,17 @@ class Walk:
         def sample() -> tuple[float, float, float]:
             return (time.monotonic(), machine.exact_cpu_seconds(self.servers[cell.column]),
                     self.drivers[cell.column].cpu_seconds())
-        ticks, before = machine.cpu_ticks(), sample()
-        done = run(seconds)
-        took, server, client = (last - first for first, last in zip(before, sample()))
-        items, is_quiet = passed or done, machine.stolen_share(ticks) <= STOLEN_SHARE_MAX
-        if done:
-            into.rate.add(items / took, is_quiet)
-            into.server_us.add(1e6 * server / items, is_quiet)
-            into.total_us.add(1e6 * (server + client) / items, is_quiet)
+        with machine.measured([]) as around:
+            before = sample()
+            done = run(seconds)
+            took, server, client = (last - first for first, last in zip(before, sample()))
+        if items := passed or done:
+            into.rate.add(items / took, is_quiet(around))
+            into.server_us.add(1e6 * server / items)
+            into.total_us.add(1e6 * (server + client) / items)
+        others = around["machine"]["cpu_seconds"] - server - client
+        if others > OTHERS_SHARE_MAX * self.bench.cores * took + TICKS_SECONDS:
+            into.rate.noise = "other processes took CPU, which lowers the rate more than it raises the CPU time"
         return done
 
     def measure(self, cell: Cell) -> Figures:
