@@ -226,6 +226,8 @@ def section(part: Section, sources: dict[str, Report], plot: str, old_page: str)
         else:
             rows += listed(report, name, marks)
         notes |= result["peers"]
+    if names and not part.is_optional:
+        notes |= {f"`{name}`": "this run has left it out" for name in part.scenarios if name not in names}
     yield from tables(lines, marks)
     if rows:
         yield from [*head(["load", "Kontiki", "beside"]), *rows, ""]

@@ -126,7 +126,7 @@ class Commands:
             "add": produce, "bulk": produce, "event": produce, "result": result, "backup": backup, "restore": restore,
             "delayed": lambda: produce("--delay", str(DELAY_SECONDS)),
             "unique": lambda: produce("--unique-id", uuid.uuid4().hex),
-            "redrive": lambda: counted("dlq", "redrive", f"dlq.{queue}"),
+            "redrive": lambda: counted("dlq", "redrive", f"dlq.{queue}", "--rate", "1000000"),
             "key": lambda: search("--key", NEEDLE),
             "text": lambda: search("--value-contains", NEEDLE),
             "cancel": lambda: counted("queue", "job", "cancel-all", queue, "--state", "ready", "--yes")}
