@@ -79,8 +79,9 @@ export class Steps {
         return this.#watched(async () => {
             const saved = this.#begin("step", name);
             const subject = `The value of the step ${inspect(name)}`;
-            if (typeof work !== "function")
+            if (typeof work !== "function") {
                 throw refusal(`The step ${inspect(name)} needs a function, such as () => work().`);
+            }
             if (saved) return valueOf(subject, saved.value, saved.value_base64);
             if (this.#mustStop()) await this.#unwind();
             return this.#entered(async () => {
