@@ -69,7 +69,8 @@ async def with_bullmq(work: Work) -> None:
         work.count(job)
     settings: dict[str, object] = {"connection": f"redis://{work.server}"}
     await bullmq.Queue(work.queue, settings).addBulk([{"name": "job", "data": DATA}] * work.jobs)
-    await bullmq.Worker(work.queue, handle, {**settings, "concurrency": work.slots, "autorun": False}).run()
+    options: dict[str, object] = {**settings, "concurrency": work.slots, "autorun": False}
+    await bullmq.Worker(work.queue, handle, options).run()
 
 
 def main(pool: str, server: str, queue: str, jobs: str, slots: str, has_processes: str, tally: str) -> None:
