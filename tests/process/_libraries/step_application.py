@@ -73,10 +73,11 @@ class Run:
     async def call_many(self, step, children, timeout=None):
         return await self.of_job("call_many", step, [{"name": "run", **child} for child in children], timeout=timeout)
 
-    async def call_numbers(self, step, queue, count):
+    async def call_numbers(self, step, queues, count):
         await self.note("calling")
-        return await self.call_many(step, [{"queue": queue, "data": ["tell", "child", ["value", number]]}
-                                           for number in range(count)])
+        return await self.call_many(step, [
+            {"queue": queues[number % len(queues)], "data": ["tell", "child", ["value", number]]}
+            for number in range(count)])
 
     async def loop(self, count, gate_at):
         for number in range(self.job.cursor or 0, count):

@@ -72,18 +72,20 @@ class StepFaults(ProcessTest):
     def test_each_child_is_stored_once_and_the_results_are_in_order(self):
         python, typescript = self.stage("threads"), self.stage("typescript")
         python.declare("parents", lock_ms=5000, tries=None)
-        python.declare("pages", lock_ms=3000, tries=None, partitions=3, rate=f"{max(CHILDREN // 10, 3)}/s")
+        python.declare("pages", lock_ms=3000, tries=None, partitions=3)
+        # A rate needs a queue of one partition.
+        python.declare("rated", lock_ms=3000, tries=None, rate=f"{max(CHILDREN // 40, 3)}/s")
         # The first address is the gateway that gets the call.
         parent = python.serve("parents")
-        typescript.serve("pages", concurrency=32)
-        added = self.client.queue("parents").add("run", ["call_numbers", "pages", "pages", CHILDREN])
+        typescript.serve("pages:1", "rated:1", concurrency=32)
+        added = self.client.queue("parents").add("run", ["call_numbers", "pages", ["pages", "rated"], CHILDREN])
         parent.awaits("ran", name="calling")
         self.restart(self.all[0])
         for fault in range(FAULTS):
             self.awaits([typescript], "got", CHILDREN * (fault + 1) // (FAULTS + 2))
             self.restart(self.leader_of(self.all, *(("pages", fault) if fault < 3 else ("parents",))))
         self.assertEqual(self.client.queue("parents").wait(added, timeout=SECONDS), list(range(CHILDREN)))
-        self.assertEqual(self.client.queue("pages").describe()["written"], CHILDREN)
+        self.assertEqual(sum(self.client.queue(name).describe()["written"] for name in ("pages", "rated")), CHILDREN)
         ids = Counter(id for id, _ in {(got["id"], got["value"]) for got in self.events([typescript], "got")})
         self.assertEqual((len(ids), max(ids.values())), (CHILDREN, 1))
 
