@@ -7,6 +7,7 @@ ADVICE = [(re.compile(pattern), words) for pattern, words in (
     (r"because its results_ms was 0\.", r"\g<0> ensure(results_ms=None) keeps the results of later jobs."),
     (r"set (?:its|the queue's) queue\.(priorities|batches) to true", r"call ensure(\1=True)"),
     (r"set (?:its|the queue's) queue\.unique\.until to finished", 'call ensure(unique_until="finished")'),
+    (r"(queue\.(priorities|batches) cannot get more partitions.*)Turn it off first", r"\1Call ensure(\2=False) first"),
     (r"raise the queue's tries", "raise its tries with ensure(tries=...)"),
     (r"give the queue unlimited tries", "call ensure(tries=None)"),
     (r"create a queue with --partitions 1", "use a queue with partitions=1"),

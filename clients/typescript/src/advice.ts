@@ -6,6 +6,11 @@ const ADVICE: [pattern: RegExp, words: string][] = [
     [/because its results_ms was 0\./, "$& ensure({ resultsMs: null }) keeps the results of later jobs."],
     [/set (?:its|the queue's) queue\.(priorities|batches) to true/, "call ensure({ $1: true })"],
     [/set (?:its|the queue's) queue\.unique\.until to finished/, 'call ensure({ uniqueUntil: "finished" })'],
+    [
+        /(queue\.(priorities|batches) cannot get more partitions.*)Turn it off first/,
+        "$1Call ensure({ $2: false }) first",
+    ],
+    [/allow it with may_be_empty/, "allow it with mayBeEmpty"],
     [/raise the queue's tries/, "raise its tries with ensure({ tries })"],
     [/give the queue unlimited tries/, "call ensure({ tries: null })"],
     [/create a queue with --partitions 1/, "use a queue with partitions: 1"],
