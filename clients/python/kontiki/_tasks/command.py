@@ -72,7 +72,7 @@ def add_flags(parser: argparse.ArgumentParser) -> None:
                       help="for development: restart when a Python file below the current folder changes")
     parser.add_argument("--name", help="the worker's name in the console (default: HOST:PID)")
     parser.add_argument("--log-level", type=str.upper, choices=("INFO", "WARNING", "ERROR"),
-                        help="of the logger kontiki (default: INFO)")
+                        help="of the loggers kontiki and django.tasks (default: INFO)")
 
 
 def run(load: Callable[[], Tasks], flags: Mapping[str, Any],
@@ -133,6 +133,8 @@ def _logging_worker(tasks: Tasks, level: str | None, options: dict[str, Any]) ->
     if not logger.hasHandlers():
         logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     logger.setLevel(level or logger.level or logging.INFO)
+    if level:
+        logging.getLogger("django.tasks").setLevel(level)  # it has its own lines for each job
     logger.disabled = False  # dictConfig disables all earlier loggers by default
     worker = tasks.worker(**options)
     worker._handlers.hooks = (SuccessLog(), *worker._handlers.hooks)
