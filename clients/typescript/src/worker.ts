@@ -5,6 +5,7 @@ import { hostname } from "node:os";
 import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { Client } from "./client.js";
 import { Handlers } from "./engine/handlers.js";
+import { PREFETCH_TRIES_MIN } from "./engine/prefetch.js";
 import { Runner } from "./engine/runner.js";
 import { watchSignals } from "./engine/signals.js";
 import { defaultPatienceMs, UnknownNames } from "./engine/unknown-names.js";
@@ -143,6 +144,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             timeoutMs: checkMs("timeoutMs", timeoutMs, 1),
             backoffMs,
         });
+        if (tries !== undefined && tries < PREFETCH_TRIES_MIN) this.#runner.note("hasFewTries");
         return this;
     }
 
@@ -159,7 +161,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         }
         if (typeof listener !== "function") throw new TypeError("A listener must be a function.");
         this.#runner.log.listeners[event].push(listener as Listeners["completed"]);
-        if (event === "completed") this.#runner.tellCompleted();
+        if (event === "completed") this.#runner.note("tellsCompleted");
         return this;
     }
 

@@ -73,7 +73,7 @@ class Dispatcher:
         self._suspects = Suspects()
         self._unknown_names = UnknownNames(self._reporter, options.unknown_name_wait)
         self._watchdog = Watchdog(handlers, self._runner, self._reporter, stop)
-        self._prefetch = prefetch_of(options.prefetch)
+        self._prefetch = prefetch_of(options.prefetch, handlers)
         self._leases: set[Lease] = set()
         self._taker = Taker(self._leases, self._prefetch, journal, can_carry=len(routes.names) == 1)
 

@@ -20,6 +20,7 @@ Backoff = Duration | Callable[[Job[Any], BaseException], Wait | None] | None
 Rebuild = Callable[[Callable[["Handlers"], None]], None]
 
 TRIES_MAX = 1000  # the broker's bound
+PREFETCH_TRIES_MIN = 3  # as for a queue
 
 
 class Handler:
@@ -30,6 +31,10 @@ class Handler:
         self.timeout = _checks.seconds("timeout", timeout, may_be_zero=False)
         self._tries = None if tries is None else _checks.count("tries", tries)
         self._backoff = backoff if backoff is None or callable(backoff) else _checks.seconds("backoff", backoff)
+
+    @property
+    def has_few_tries(self) -> bool:
+        return self._tries is not None and self._tries < PREFETCH_TRIES_MIN
 
     def within(self, limits: Limits) -> "Handler":
         return Handler(self.function, limits.tries or self._tries, limits.timeout or self.timeout,
@@ -66,6 +71,7 @@ class Handlers:
     def __init__(self, extensions: Extensions) -> None:
         self.encoder, self.hooks = extensions
         self.rebuild: Rebuild | None = None
+        self.has_few_tries = False  # for any handler
         self._by_name: dict[str | None, Handler] = {}
 
     def __len__(self) -> int:
@@ -79,6 +85,7 @@ class Handlers:
         if name in self._by_name:
             raise ValueError(f"The name {name!r} has a handler already.")
         self._by_name[name] = handler
+        self.has_few_tries |= handler.has_few_tries
 
     def __contains__(self, name: str | None) -> bool:
         return name in self._by_name or "*" in self._by_name

@@ -3,6 +3,7 @@ import math
 from collections import deque
 from typing import override
 
+from .handlers import PREFETCH_TRIES_MIN, Handlers
 from .lease import Lease
 from .routes import Reply
 
@@ -12,6 +13,7 @@ HOLD_SECONDS_MAX = 0.1  # a broker answers a pause, a purge or a cancellation on
 JOBS_PER_SLOT_MAX = 64
 JOBS_MAX = 512
 PAUSE_ROUNDS = 3
+FEW_TRIES_SECONDS = 600  # the room stays closed after a job with few own tries, since more of its kind may follow
 
 
 class Prefetch:
@@ -74,8 +76,10 @@ class Prefetch:
 class AutomaticPrefetch(Prefetch):
     """The default. The worker decides how many jobs it holds, and the queue's leader decides which."""
 
-    def __init__(self) -> None:
+    def __init__(self, handlers: Handlers) -> None:
         super().__init__()
+        self._handlers = handlers
+        self._closed_until = -math.inf
         self._is_allowed = False  # by the rules of the queue of the last jobs
         self._quick_ends: deque[float] = deque(maxlen=JOBS_MAX)
         self._ended: set[Lease] = set()  # prefetched jobs that have run, until they are settled
@@ -104,7 +108,11 @@ class AutomaticPrefetch(Prefetch):
     def on_taken(self, reply: Reply, count: int) -> None:
         if reply.taken:
             self._is_allowed = reply.allows_prefetch
-        self._closers.update(lease for lease in reply.taken if lease.is_last_try)
+        for lease in reply.taken:
+            if lease.is_last_try:
+                self._closers.add(lease)
+            if (limits := lease.job._limits) and limits.tries and limits.tries < PREFETCH_TRIES_MIN:
+                self._closed_until = lease.renewed_at + FEW_TRIES_SECONDS
         for lease in reply.taken[count:]:
             lease.is_prefetched = True
             lease.start_by = lease.renewed_at + HOLD_SECONDS_MAX
@@ -132,7 +140,9 @@ class AutomaticPrefetch(Prefetch):
     def _room(self, slots: int, now: float) -> int:
         while self._quick_ends and self._quick_ends[0] < now - WORK_SECONDS:
             self._quick_ends.popleft()
-        return min(len(self._quick_ends), JOBS_PER_SLOT_MAX * slots) if self._is_allowed and not self._closers else 0
+        if not self._is_allowed or self._closers or self._handlers.has_few_tries or now < self._closed_until:
+            return 0
+        return min(len(self._quick_ends), JOBS_PER_SLOT_MAX * slots)
 
 
 class ChosenPrefetch(Prefetch):
@@ -162,7 +172,7 @@ class ChosenPrefetch(Prefetch):
         self._paused_jobs = max(self._paused_jobs - 1, 0)
 
 
-def prefetch_of(option: int | None) -> Prefetch:
+def prefetch_of(option: int | None, handlers: Handlers) -> Prefetch:
     if option is None:
-        return AutomaticPrefetch()
+        return AutomaticPrefetch(handlers)
     return ChosenPrefetch(option) if option else Prefetch()

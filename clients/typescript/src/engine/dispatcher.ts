@@ -109,8 +109,8 @@ export class Dispatcher {
                 this.#slots.attach(message.slots);
                 this.#plan.concurrency = message.concurrency;
                 return this.#stepSoon();
-            case "tellCompleted":
-                this.#plan.tellsCompleted = true;
+            case "note":
+                this.#plan[message.fact] = true;
                 return;
             case "stop":
                 return this.#stop(message.graceEndsAt);

@@ -20,9 +20,14 @@ export interface Plan {
     burst: boolean;
     /** The application has a listener for completed jobs. */
     tellsCompleted?: boolean;
+    /** A handler has too few tries for the automatic prefetch. */
+    hasFewTries?: boolean;
     /** The application has no code after `run()`, so a signal may end the process as soon as the worker has ended. */
     hasNoCleanup?: boolean;
 }
+
+/** These can become true while the worker runs. */
+export type Fact = "tellsCompleted" | "hasFewTries";
 
 export interface Opening {
     plan: Plan;
@@ -38,7 +43,7 @@ export type ToDispatcher =
     | { type: "ended"; slot: number; verdict: Verdict }
     | { type: "awaited"; delivery: Delivery; isAwaited: boolean }
     | { type: "resize"; concurrency: number; slots: SharedArrayBuffer }
-    | { type: "tellCompleted" }
+    | { type: "note"; fact: Fact }
     | { type: "token"; token: string }
     | { type: "noToken"; reason: string }
     | { type: "stop"; graceEndsAt: number };

@@ -7,7 +7,7 @@ import type { Settings } from "../transport.js";
 import { Aborted, HandlerTimeout } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import type { Handlers } from "./handlers.js";
-import { unpack, type Opening, type Plan, type ToRunner } from "./messages.js";
+import { unpack, type Fact, type Opening, type Plan, type ToRunner } from "./messages.js";
 import { networkFor } from "./network.js";
 import { QUICK_MS_MAX, roomMaxOf } from "./prefetch.js";
 import { SharedThread, type Link } from "./shared-thread.js";
@@ -77,9 +77,9 @@ export class Runner {
         this.#startSome();
     }
 
-    tellCompleted(): void {
-        this.plan.tellsCompleted = true;
-        this.#link?.post({ type: "tellCompleted" });
+    note(fact: Fact): void {
+        this.plan[fact] = true;
+        this.#link?.post({ type: "note", fact });
     }
 
     endGrace(): void {
