@@ -1,6 +1,8 @@
 // The twin of application.py, for the TypeScript library. Its plan has Python's names, and times in seconds.
+import assert from "node:assert";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -88,6 +90,17 @@ async function onError(error, job) {
     throw new Error("onError fails too");
 }
 
+/** The worker then prefetches also on a slow machine. The program of its thread is a string. */
+function beEager() {
+    const engine = createRequire(new URL("../../../clients/typescript/dist/engine/", import.meta.url));
+    const thread = engine("./thread-source.js");
+    engine("./prefetch.js").QUICK_MS_MAX = 3_600_000;
+    for (const constant of [/(const WORK_MS =) \d+/, /(const SLOW_MS =) \d+/]) {
+        assert.match(thread.THREAD_SOURCE, constant);
+        thread.THREAD_SOURCE = thread.THREAD_SOURCE.replace(constant, "$1 3600000");
+    }
+}
+
 /** The forms are QUEUE, TOPIC/ and TOPIC/SUBSCRIPTION. */
 function named(name) {
     const [topic, subscription] = name.split("/");
@@ -120,7 +133,8 @@ try {
     client = new kontiki.Client(plan.urls, translated(plan.client));
     if (plan.queues) {
         const sources = plan.queues.map((name) => (name.includes("/") ? named(name) : name));
-        const { has_listeners: hasListeners = true, ...options } = plan.worker;
+        const { has_listeners: hasListeners = true, is_eager: isEager, ...options } = plan.worker;
+        if (isEager) beEager();
         worker = new kontiki.Worker(client, sources, { onError, ...translated(options) });
         for (const [name, choices] of Object.entries(plan.handlers)) worker.handle(name, work, translated(choices));
         if (hasListeners) {

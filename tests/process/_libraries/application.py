@@ -15,6 +15,7 @@ import time
 from pathlib import Path
 
 import kontiki
+from kontiki._engine import prefetch, settler
 
 PLAN = json.loads(sys.argv[-1])
 PROCESS = os.getpid()
@@ -132,6 +133,8 @@ try:
     if "queues" in PLAN:
         sources = [named(name) if "/" in name else name for name in PLAN["queues"]]
         has_listeners = PLAN["worker"].pop("has_listeners", True)
+        if PLAN["worker"].pop("is_eager", False):  # it prefetches also on a slow machine
+            prefetch.WORK_SECONDS = prefetch.QUICK_SECONDS_MAX = settler.SLOW_SECONDS = 3600
         children = {"processes": 1, "start_method": "fork"} if sys.argv[1] == "children" else {}
         worker = kontiki.Worker(client, sources, on_error=on_error, **PLAN["worker"], **children)
         if has_listeners:

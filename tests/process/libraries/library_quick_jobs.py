@@ -1,7 +1,8 @@
 """The automatic prefetch keeps each promise of a queue, in each way to run handlers. ONLY=text chooses situations.
 
-A worker holds jobs only while its machine is quick. So a situation plays rounds until jobs were really held, and it
-checks its promise in every round.
+A worker holds jobs only while its machine is quick. So most workers here are eager: every handler and every answer
+counts as quick, and only the deadline of held jobs is the real one. A situation plays rounds until jobs were held, and
+it checks its promise in every round.
 """
 import itertools
 import time
@@ -16,12 +17,13 @@ from _libraries.proxy import Proxy
 from _libraries.scene import LANGUAGES, PYTHON_WAYS, SHORT_LOCK_MS, Application, Scene, play, same, until
 
 LOCKED_MAX = 129  # for one slot, as the guarantees say
+ROUNDS_MIN = 8
 
 
 def rounds() -> Iterator[int]:
     deadline = time.monotonic() + 2 * HANG_SECONDS
     for number in itertools.count():
-        assert time.monotonic() < deadline, f"the worker has held no job in {number} rounds"
+        assert number < ROUNDS_MIN or time.monotonic() < deadline, f"the worker has held no job in {number} rounds"
         yield number
 
 
@@ -35,7 +37,7 @@ def around(number: int, data: object) -> dict[str, object]:
 
 
 def start(scene: Scene, proxy: Proxy, **options: Any) -> Application:
-    return scene.worker([proxy.url], has_listeners=False, **options)
+    return scene.worker([proxy.url], **{"has_listeners": False, "is_eager": True, **options})
 
 
 def has_given_back(proxy: Proxy) -> bool:
@@ -146,7 +148,7 @@ def no_held_job_starts_after(scene: Scene, action: str) -> None:
         jobs, before = jobs_of(f"job-{number}", 100, ["sleep", 0.003]), len(worker.started())
         scene.add(**jobs)
         worker.awaits("start", before + 10)
-        was_holding = any("max=0&prefetch=" in request.path for request in proxy.requests[-3:])
+        was_holding = any("prefetch=" in request.path for request in proxy.requests[-3:])
         scene.http.post(f"{route}/{action}", {"ids": list(jobs)} if action == "jobs/cancel" else None)
         started = len(worker.started())
         if action == "pause":
@@ -173,6 +175,17 @@ def no_held_job_starts_after_its_cancellation(scene: Scene) -> None:
     no_held_job_starts_after(scene, "jobs/cancel")
 
 
+def quick_jobs_are_prefetched_by_default(scene: Scene) -> None:
+    scene.create()
+    proxy = scene.proxy()
+    start(scene, proxy, is_eager=False)
+    for number in rounds():
+        scene.add(**jobs_of(f"job-{number}", 20))
+        scene.counts()
+        if proxy.seen("prefetch="):
+            break
+
+
 def holds_nothing(scene: Scene, data: object = None, delay: float = 0, **options: Any) -> None:
     jobs = jobs_of("job", 12, data)
     scene.add(**jobs)
@@ -192,12 +205,12 @@ def the_option_0_turns_it_off(scene: Scene) -> None:
 
 def slow_jobs_are_not_held(scene: Scene) -> None:
     scene.create()
-    holds_nothing(scene, ["sleep", 0.03])
+    holds_nothing(scene, ["sleep", 0.03], is_eager=False)
 
 
 def a_slow_link_closes_the_room(scene: Scene) -> None:
     scene.create()
-    holds_nothing(scene, delay=0.06)
+    holds_nothing(scene, delay=0.06, is_eager=False)
 
 
 def a_queue_with_two_tries_holds_nothing(scene: Scene) -> None:
@@ -205,12 +218,28 @@ def a_queue_with_two_tries_holds_nothing(scene: Scene) -> None:
     holds_nothing(scene)
 
 
+def a_handler_with_two_tries_holds_nothing(scene: Scene) -> None:
+    scene.create(tries=5)
+    holds_nothing(scene, handlers={"job": {"tries": 2}})
+
+
+def a_job_with_two_own_tries_closes_the_room(scene: Scene) -> None:
+    scene.create(tries=5)
+    scene.caller().call("add", "job", None, tries=2)
+    proxy = scene.proxy()
+    worker = start(scene, proxy)
+    scene.add(**jobs_of("job", 12))
+    scene.counts()
+    same((len(worker.started()), proxy.seen("prefetch=")), (13, []))
+
+
 ALL_WAYS = [one_slot_keeps_the_order, short_jobs_do_not_wait_behind_a_long_one, a_stop_gives_held_jobs_back,
             no_held_job_starts_after_a_pause]
 BOTH_LANGUAGES = [a_crash_costs_a_held_job_only_its_first_try, four_slow_jobs_run_at_four_workers,
                   no_held_job_starts_after_a_purge, no_held_job_starts_after_its_cancellation,
                   the_option_0_turns_it_off, slow_jobs_are_not_held, a_slow_link_closes_the_room,
-                  a_queue_with_two_tries_holds_nothing]
+                  a_queue_with_two_tries_holds_nothing, a_handler_with_two_tries_holds_nothing,
+                  a_job_with_two_own_tries_closes_the_room, quick_jobs_are_prefetched_by_default]
 
 
 class LibraryQuickJobs(ProcessTest):
