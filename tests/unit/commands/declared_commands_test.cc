@@ -17,7 +17,8 @@ TEST(ClientCommands, EachCanBeDeclaredAloneByItsName) {
     ASSERT_TRUE(add_client_command({alone, selected}, command->get_name())) << command->get_name();
     const auto added = alone.get_subcommands(nullptr);
     ASSERT_EQ(added.size(), 1U);
-    EXPECT_EQ(added.front()->help(), command->help());
+    EXPECT_EQ(added.front()->get_description(), command->get_description());
+    EXPECT_EQ(added.front()->get_options().size(), command->get_options().size());
   }
   EXPECT_FALSE(add_client_command({all, selected}, "server"));
 }

@@ -68,7 +68,7 @@ TEST(PartitionSnapshotTest, FlippedBytesUnderARightCrcNeverCrashAndStayInOrder) 
 TEST(PartitionSnapshotTest, ANewerVersionIsToldFromDamage) {
   const Slice good = Partition().snapshot();
   std::vector<std::byte> body(good.bytes().begin(), good.bytes().end() - 4);
-  body[4] = std::byte{19};
+  body[4] = std::byte{20};
   Partition target;
   EXPECT_EQ(target.restore(with_crc(body).bytes()).error(), RestoreError::kNewer);
 }
