@@ -64,7 +64,8 @@ def one_slot_keeps_the_order(scene: Scene) -> None:
         scene.add(**jobs)
         added += jobs
         scene.counts()
-        same((worker.started(), attempts_of(worker)), (added, {1}))
+        same([pair for pair in itertools.zip_longest(worker.started(), added) if pair[0] != pair[1]], [])
+        same(attempts_of(worker), {1})
         if has_given_back(proxy):
             break
 

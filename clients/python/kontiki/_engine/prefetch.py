@@ -85,10 +85,13 @@ class AutomaticPrefetch(Prefetch):
         self._ended: set[Lease] = set()  # prefetched jobs that have run, until they are settled
         self._closers: set[Lease] = set()  # last tries and given-back jobs close the room until they are settled
         self._late_until = -math.inf
+        # A thread sends the request later. Its jobs must count as older than each give-back since this time.
+        self._asked_at = -math.inf
 
     @override
     def demand(self, slots: int, free: int, carried: list[Lease], now: float, *, is_slow: bool) -> tuple[int, int]:
         """The worker has at most twice the room beyond its slots: once for held jobs, and once for their verdicts."""
+        self._asked_at = now
         room = 0 if is_slow else self._room(slots, now)
         free += min(len(self._ended) - sum(lease in self._ended for lease in carried), room)
         return max(free, 0), max(room + min(free, 0), 0)
@@ -115,7 +118,7 @@ class AutomaticPrefetch(Prefetch):
                 self._closed_until = lease.renewed_at + FEW_TRIES_SECONDS
         for lease in reply.taken[count:]:
             lease.is_prefetched = True
-            lease.start_by = lease.renewed_at + HOLD_SECONDS_MAX
+            lease.start_by = self._asked_at + HOLD_SECONDS_MAX
 
     @override
     def on_ended(self, lease: Lease, seconds: float, now: float) -> None:
