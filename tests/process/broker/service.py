@@ -32,7 +32,7 @@ class Service(ProcessTest):
         broker.run_in = ["env", "TZ=Asia/Kolkata"]
         broker.start()
         broker.wait_ready()
-        began = broker.log_text().split()[0]
+        began = wait_until("the first line of the log", broker.log_text).split()[0]
         self.assertRegex(began, r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+05:30$")
         self.kontiki("produce", "t", "-b", broker.kafka, stdin="1\n2\n3\n")
         self.kontiki("consume", "t", "-g", "g", "-n", "3", "-b", broker.kafka)
