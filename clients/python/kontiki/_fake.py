@@ -348,7 +348,7 @@ class FakeClient(Client):
         self._adder.homes.clear()
 
     def skip_timeouts(self) -> int:
-        """Lets each `wait_for` and each call with a timeout time out now, and returns their number."""
+        """Lets each wait and call that has a time end now, and returns their number."""
         return self._memory.steps.skip_timeouts()
 
     def drain(self, worker: Worker, *more: Worker) -> int:
@@ -424,7 +424,7 @@ class FakeClient(Client):
             except Suspended:
                 if job._hold.steps is None or not job._hold.steps.verdict:
                     raise
-                steps.wait(entry, job._hold.steps.verdict)
+                steps.wait(entry, job._hold.steps.verdict, skips_sleeps=not job._hold.steps.has_left_wait)
                 return _note_try(entry, "returned")
         except BaseException as error:
             cause = "rejected" if rejects(ungrouped(error)) else "tries"

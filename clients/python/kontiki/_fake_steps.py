@@ -51,16 +51,17 @@ class FakeSteps:
         steps = entry.get("saved")
         return {} if steps is None else {"keeps_steps": True, "steps": [_for_handler(one) for one in steps.values()]}
 
-    def wait(self, entry: Entry, waits: list[Step]) -> None:
-        """A sleep ends at once."""
+    def wait(self, entry: Entry, waits: list[Step], *, skips_sleeps: bool) -> None:
+        """A sleep that has lost a race is not skipped, so that a test shows how it holds up its job."""
         steps = []
         for wait in waits:
             step = entry["saved"].get(_key(wait)) or _put(entry, {"kind": wait["kind"], "name": wait["name"],
                                                                   "state": "waiting", **_until(wait.get("time"))})
-            if step["kind"] == "sleep":
+            if step["kind"] == "sleep" and skips_sleeps:
                 step["state"] = "done"
             steps.append(step)
-        entry.update(state="waiting", why="children" if any("jobs" in one for one in steps) else "signal")
+        kinds = {step["kind"] for step in steps}
+        entry.update(state="waiting", why="children" if "call" in kinds else "signal" if "signal" in kinds else "sleep")
         if any(step["state"] != "waiting" for step in steps):
             self._wake(entry)
 
@@ -83,7 +84,7 @@ class FakeSteps:
                     if "jobs" in step:
                         self._close(step, "timeout")
                     else:
-                        step["state"] = "timed_out"
+                        step["state"] = "done" if step["kind"] == "sleep" else "timed_out"
                     self._wake(entry)
         return count
 

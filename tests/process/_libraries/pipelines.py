@@ -45,6 +45,22 @@ def one_redrive_repeats_the_calls_that_have_failed_together(stage):
     stage.dies(job, "ChildFailed")
 
 
+def a_failed_call_lets_the_calls_beside_it_end(stage):
+    if not stage.is_concurrent:
+        return
+    held = stage.new_id()
+    healthy = ["call", "healthy", "other", ["each", step("scan"), ["wait_for", "go"]], {"id": held}]
+    job = stage.run(["note", "top"], ["together", ["call", "failing", "other", flaky("tag", 1, "reject")], healthy])
+    until("the parent has seen the failure", lambda: stage.ran().count("top") >= 2)
+    stage.shown(job, state="waiting", why="children")
+    stage.shown(("other", held), state="waiting")
+    same(stage.signal(("other", held), "go", 2), 200)
+    stage.dies(job, "ChildFailed")
+    stage.open("mended")
+    stage.redrive(job)
+    same((stage.result(job), stage.ran().count("scan")), ([None, [1, [None, 2]]], 1))
+
+
 def a_wrong_call_stores_no_child(stage):
     good = child(["note", "stored"])
     for children, text in (
@@ -188,7 +204,7 @@ EVERYWHERE = (
     a_call_wakes_its_parent_once_with_the_results_in_order, calls_run_at_once, a_wrong_call_stores_no_child,
     a_replayed_call_must_have_the_same_children, each_end_of_a_child_raises_in_its_parent,
     results_beyond_a_mebibyte_fail_the_call, a_hook_runs_at_each_failure_and_in_a_step_only_once,
-    one_redrive_repeats_the_calls_that_have_failed_together,
+    one_redrive_repeats_the_calls_that_have_failed_together, a_failed_call_lets_the_calls_beside_it_end,
     a_handled_failure_is_not_repeated, a_pipeline_has_one_letter_and_its_redrive_runs_only_the_failed,
     the_end_of_a_call_cancels_all_descendants, calls_are_nested_sixteen_deep, no_limit_and_no_key_leads_to_a_deadlock,
 )

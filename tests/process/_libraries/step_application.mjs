@@ -61,6 +61,7 @@ function handle(job) {
             for (const one of all.map(([name, ...rest]) => instructions[name](...rest))) values.push(await one);
             return values;
         },
+        race: (...all) => Promise.race(all.map(run)),
         either: (gate, opened, closed) => run(existsSync(`open-${gate}`) ? opened : closed),
         catch: (inner, then = ["value", null]) =>
             run(inner).catch(async (error) => {

@@ -98,6 +98,11 @@ class Run:
         with ThreadPoolExecutor(len(instructions)) as pool:
             return list(pool.map(lambda one: finish(self.do(one)), instructions))
 
+    async def race(self, *instructions):
+        self.tasks = [asyncio.create_task(self.do(one)) for one in instructions]
+        done, _ = await asyncio.wait(self.tasks, return_when=asyncio.FIRST_COMPLETED)
+        return next(task for task in self.tasks if task in done).result()
+
     async def either(self, gate, opened, closed):
         return await self.do(opened if Path(f"open-{gate}").exists() else closed)
 

@@ -143,6 +143,17 @@ def several_waits_end_in_any_order(stage):
     same(stage.result(job), [["a", "b"]])
 
 
+def a_sleep_that_has_lost_a_race_holds_up_its_job(stage):
+    if not stage.is_concurrent:
+        return
+    job = stage.run(["wait_for", "go"], ["race", ["wait_for", "early"], ["sleep", "limit", DAY]])
+    for name in "early", "go":
+        stage.signal(job, name, name)
+    stage.shown(job, state="waiting", why="sleep")
+    stage.time_out(job)
+    same(stage.result(job), ["go", "early"])
+
+
 def a_handled_timeout_stays(stage):
     job = stage.run(["catch", ["wait_for", "approval", DAY], step("fallback")], flaky("end", failure="reject"))
     stage.time_out(job)
@@ -329,7 +340,7 @@ EVERYWHERE = (
     a_handler_that_swallows_its_wait_runs_no_step_and_is_not_accepted, a_signal_is_kept_and_replaces_no_step,
     several_waits_end_in_any_order, a_handled_timeout_stays, a_signal_after_the_timeout_is_refused,
     a_redrive_repeats_an_uncaught_timeout, a_loop_continues_at_its_cursor,
-    a_waiting_job_keeps_its_unique_id_and_its_batch,
+    a_waiting_job_keeps_its_unique_id_and_its_batch, a_sleep_that_has_lost_a_race_holds_up_its_job,
 )
 WITH_BROKERS = (
     a_waiting_job_keeps_its_key_and_its_ttl_runs_on, the_first_call_fixes_the_end_of_a_wait,

@@ -86,6 +86,8 @@ class Steps:
         self.gate = Gate(job.aborted)
         # Once the handler has ended with Suspended: the entries of its wait. It is empty for a stop.
         self.verdict: list[Fields] | None = None
+        # The handler has returned without awaiting its wait, as after a race.
+        self.has_left_wait = False
         self._job, self._hold, self._link = job, job._hold, link
         self._lost: LockLost | None = None
         saved = self._hold.message.get("steps")
@@ -99,6 +101,7 @@ class Steps:
         self._waits: list[Fields] = []
         self._failures: list[BaseException] = []
         self._failure_beside_wait: Exception | None = None
+        self._open_calls: list[Fields] = []
         self._burst = Burst()
         self._is_stopped = False
 
@@ -206,8 +209,10 @@ class Steps:
                         self._hold.declare(child.queue)
                 with packed(name, children, encoder, self._hold.hooks) as entries:
                     step = self._send("call", body | {"children": entries})["step"]
-            return None if step["state"] == "waiting" else results_of(step, children, encoder,
-                                                                      self._job._members.unwrap)
+            if step["state"] == "waiting":
+                self._open_calls.append({"kind": "call", "name": name})
+                return None
+            return results_of(step, children, encoder, self._job._members.unwrap)
         return call
 
     def unwind(self, wait: Fields | None = None) -> NoReturn:
@@ -233,12 +238,17 @@ class Steps:
         if self._lost is not None:
             if error is not self._lost:
                 raise self._lost
+        elif error is not None and self._open_calls and self.failed_steps(error):
+            # A rejection would cancel the children of the other calls. The error comes again when they have ended.
+            self.verdict = self._open_calls
+            raise self._suspension() from None
         elif self._waits or self._is_stopped:
             # The failure of a step must not stay hidden for as long as a wait beside it lasts.
             if error is None or (has_unwound and not any(one is failure for one in with_causes(error)
                                                          for failure in self._failures)):
                 if self._failure_beside_wait is not None:
                     raise self._failure_beside_wait
+                self.has_left_wait = not has_unwound
                 self.verdict = [] if self._is_stopped else self._waits
                 if not isinstance(error, Suspended):
                     raise self._suspension() from None

@@ -122,7 +122,7 @@ export class FakeClient extends Client {
         );
     }
 
-    /** Lets each `waitFor` and each call with a timeout time out now, and gives their number. */
+    /** Lets each wait and call that has a time end now, and gives their number. */
     skipTimeouts(): number {
         return this.#store.steps.skipTimeouts(this.#store.pending);
     }
@@ -155,7 +155,7 @@ export class FakeClient extends Client {
                 (named) => (failed = named),
             );
             if (verdict.waits) {
-                store.suspend(entry, verdict.waits);
+                store.suspend(entry, verdict.waits, !verdict.hasLeftWait);
                 return "waits";
             }
             let { result, result_error } = verdict;

@@ -84,16 +84,19 @@ export class FakeSteps {
         return this.#withEnds(step);
     }
 
-    /** A sleep ends at once. The entry still has its lock. Gives the reason of its wait, or null if it goes on. */
-    wait(entry: Entry, waits: Wait[]): JobInfo["why"] {
+    /**
+     * Gives the reason of the entry's wait, or null if it goes on.
+     * A sleep that has lost a race is not skipped, so that a test shows how it holds up its job.
+     */
+    wait(entry: Entry, waits: Wait[], skipsSleeps: boolean): JobInfo["why"] {
         const steps = waits.map(({ kind, name, time }) => {
             const step = this.#find(entry, { kind, name });
-            return (
-                step ?? this.#put(entry, { kind, name, state: kind === "sleep" ? "done" : "waiting", ...until(time) })
-            );
+            return step ?? this.#put(entry, { kind, name, state: "waiting", ...until(time) });
         });
+        for (const step of steps) if (step.kind === "sleep" && skipsSleeps) step.state = "done";
         if (steps.some(({ state }) => state !== "waiting")) return null;
-        return steps.some(({ call }) => call) ? "children" : "signal";
+        if (steps.some(({ call }) => call)) return "children";
+        return steps.some(({ kind }) => kind === "signal") ? "signal" : "sleep";
     }
 
     signal(entry: Entry, { name, value }: { name: string; value: string }): object {
@@ -115,7 +118,7 @@ export class FakeSteps {
                 if (step.state !== "waiting" || step.until_ms === undefined) continue;
                 count++;
                 if (step.call) this.#close(step.call, "timeout");
-                else step.state = "timed_out";
+                else step.state = step.kind === "sleep" ? "done" : "timed_out";
                 this.#wake(entry);
             }
         }

@@ -40,11 +40,14 @@ function nextTurn(): Promise<void> {
 export class Steps {
     /** Once the handler has ended with `Suspended`: the entries of its wait. It is empty for a stop. */
     verdict?: Wait[];
+    /** The handler has returned without awaiting its wait, as after a race. */
+    hasLeftWait = false;
     #saved: Map<string, Pick<SavedStep, "kind" | "name" | "state"> & Partial<SavedStep>>;
     readonly #used = new Set<string>();
     readonly #waits: Wait[] = [];
     readonly #failures = new Set<unknown>();
     #failureBesideWait?: { error: unknown };
+    readonly #openCalls: Wait[] = [];
     readonly #burst = new Burst();
     #running = 0;
     /** Invariant: it is unset while no step runs. */
@@ -131,8 +134,11 @@ export class Steps {
             const saved = this.#begin("call", name);
             const timeout = timeoutOf(name, options);
             const children = checkChildren(name, given, this.link.caller.prefix);
-            const request = async (entries: object[]) =>
-                (await this.#send<{ step: SavedStep }>("call", { name, timeout, children: entries })).step;
+            const request = async (entries: object[]) => {
+                const { step } = await this.#send<{ step: SavedStep }>("call", { name, timeout, children: entries });
+                if (step.state === "waiting") this.#openCalls.push({ kind: "call", name });
+                return step;
+            };
             const step = saved ?? (await this.#entered(() => sendChildren(name, children, this.link.hooks, request)));
             if (step.state === "waiting") await this.#unwind({ kind: "call", name });
             return pick(resultsOf(step, children));
@@ -145,10 +151,16 @@ export class Steps {
         this.#isOver = true;
         while (this.#running > 0) await this.#nextIdle();
         if (this.#lost) throw this.#lost;
+        if (failure && this.#openCalls.length > 0 && failedStepsOf(failure.error).length > 0) {
+            // A rejection would cancel the children of the other calls. The error comes again when they have ended.
+            this.verdict = this.#openCalls;
+            throw this.#suspension();
+        }
         if (this.#waits.length === 0 && !this.#isStopped) return;
         // The failure of a step must not stay hidden for as long as a wait beside it lasts.
         if (failure && !(hasUnwound && withCauses(failure.error).isDisjointFrom(this.#failures))) return;
         if (this.#failureBesideWait) throw this.#failureBesideWait.error;
+        this.hasLeftWait = !hasUnwound;
         this.verdict = this.#isStopped ? [] : this.#waits;
         throw failure?.error instanceof Suspended ? failure.error : this.#suspension();
     }
