@@ -61,6 +61,23 @@ def a_failed_call_lets_the_calls_beside_it_end(stage):
     same((stage.result(job), stage.ran().count("scan")), ([None, [1, [None, 2]]], 1))
 
 
+def a_call_that_fails_while_its_parent_runs_is_redriven_too(stage):
+    if not stage.is_concurrent:
+        return
+    ids = {name: stage.new_id() for name in "ab"}
+    calls = [["call", name, "other", ["each", ["wait_for", "go"], ["reject"]], {"id": id}] for name, id in ids.items()]
+    pause = ["either", "armed", ["each", ["note", "woken"], ["hold", "go-on"]], ["value", None]]
+    job = stage.run(pause, ["together", *calls])
+    stage.shown(job, state="waiting", why="children")
+    stage.open("armed")
+    same(stage.signal(("other", ids["a"]), "go", 1), 200)
+    until("the parent runs again", lambda: "woken" in stage.ran())
+    same(stage.signal(("other", ids["b"]), "go", 1), 200)
+    until("both calls have failed", lambda: [one["state"] for one in stage.shown(job)["steps"]] == ["failed"] * 2)
+    stage.open("go-on")
+    same(sorted(one["name"] for one in stage.dies(job, "ChildFailed")["steps"] if one.get("is_failed")), list("ab"))
+
+
 def a_wrong_call_stores_no_child(stage):
     good = child(["note", "stored"])
     for children, text in (
@@ -211,4 +228,5 @@ EVERYWHERE = (
 WITH_BROKERS = (
     a_crashed_or_expired_child_raises_in_its_parent, a_call_needs_its_queue,
     no_descendant_outlives_a_root_that_is_cancelled_while_they_call,
+    a_call_that_fails_while_its_parent_runs_is_redriven_too,
 )

@@ -14,13 +14,21 @@ class Burst:
 
     def __init__(self) -> None:
         self._failed: list[FailedStep] = []
+        self._begun: set[str] = set()  # the calls among those steps, also the open ones
         self._was_seen = False
 
     def note_begin(self, kind: str, name: str, state: str | None) -> None:
         if self._was_seen:
-            self._failed, self._was_seen = [], False
+            self._failed, self._begun, self._was_seen = [], set(), False
+        if kind == "call":
+            self._begun.add(name)
         if state in ("failed", "timed_out"):
             self._failed.append({"kind": kind, "name": name})
+
+    def note_failed_call(self, name: str) -> None:
+        """The call was open when the job was taken, and has failed since."""
+        if name in self._begun:
+            self._failed.append({"kind": "call", "name": name})
 
     def note_error(self, error: BaseException) -> None:
         self._was_seen = self._was_seen or step_of(error) is not None

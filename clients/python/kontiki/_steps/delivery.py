@@ -209,6 +209,8 @@ class Steps:
                         self._hold.declare(child.queue)
                 with packed(name, children, encoder, self._hold.hooks) as entries:
                     step = self._send("call", body | {"children": entries})["step"]
+                if step["state"] == "failed":
+                    self._burst.note_failed_call(name)
             if step["state"] == "waiting":
                 self._open_calls.append({"kind": "call", "name": name})
                 return None

@@ -8,12 +8,20 @@ import type { SavedStep } from "./types.js";
  */
 export class Burst {
     #failed: FailedStep[] = [];
+    /** The calls among those steps, also the open ones. */
+    #begun = new Set<string>();
     #wasSeen = false;
 
     noteBegin(saved: SavedStep | undefined): void {
-        if (this.#wasSeen) [this.#failed, this.#wasSeen] = [[], false];
+        if (this.#wasSeen) [this.#failed, this.#begun, this.#wasSeen] = [[], new Set(), false];
+        if (saved?.kind === "call") this.#begun.add(saved.name);
         if (saved?.state === "failed") this.#failed.push({ kind: "call", name: saved.name });
         if (saved?.state === "timed_out") this.#failed.push({ kind: "signal", name: saved.name });
+    }
+
+    /** The call was open when the job was taken, and has failed since. */
+    noteFailedCall(name: string): void {
+        if (this.#begun.has(name)) this.#failed.push({ kind: "call", name });
     }
 
     noteSeen(): void {

@@ -137,6 +137,7 @@ export class Steps {
             const request = async (entries: object[]) => {
                 const { step } = await this.#send<{ step: SavedStep }>("call", { name, timeout, children: entries });
                 if (step.state === "waiting") this.#openCalls.push({ kind: "call", name });
+                if (step.state === "failed") this.#burst.noteFailedCall(name);
                 return step;
             };
             const step = saved ?? (await this.#entered(() => sendChildren(name, children, this.link.hooks, request)));
