@@ -1,5 +1,5 @@
 // Timetable: the planned times of a schedule, by a cron expression in a zone or by an interval. All times are ms since
-// 1970, and not negative. A value. See docs/design/schedules.md.
+// 1970, and not negative. A value. See docs/design/jobs.md.
 #pragma once
 
 #include "calendar/cron.h"

@@ -1,5 +1,5 @@
 // Zone: a time zone of IANA's list, with its summer time. The library cctz reads it from tzdata, once in a process.
-// A cheap value; any thread. See docs/design/schedules.md.
+// A cheap value; any thread. See docs/design/jobs.md.
 #pragma once
 
 #include "base/result.h"

@@ -1,6 +1,6 @@
 // Coordinator: JoinGroup, SyncGroup and Heartbeat of classic members in a group whose coordinator assigns. A
 // JoinGroup is the member's one step towards its target (reconcile.h), and waits for no other member. A
-// Heartbeat asks for the next JoinGroup. See docs/design/consumer-groups.md.
+// Heartbeat asks for the next JoinGroup. See docs/design/groups.md.
 #include "group/coordinator.h"
 #include "group/reconcile.h"
 #include "group/topic_names.h"

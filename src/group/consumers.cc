@@ -1,6 +1,6 @@
 // Coordinator: ConsumerGroupHeartbeat, the only request of a KIP-848 member. The coordinator assigns; each
 // heartbeat moves its sender one step towards its target (reconcile.h). Every change is a command, and the
-// answer waits for it. See docs/design/consumer-groups.md.
+// answer waits for it. See docs/design/groups.md.
 #include "group/coordinator.h"
 #include "group/reconcile.h"
 #include "group/share_assignor.h"

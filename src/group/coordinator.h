@@ -1,7 +1,7 @@
 // Coordinator: the leader's part of consumer groups (Kafka's classic protocol: JoinGroup, SyncGroup,
 // Heartbeat, LeaveGroup; KIP-848: ConsumerGroupHeartbeat; and both: OffsetCommit and the admin calls).
 // Volatile: sessions, deadlines and waiting requests are made anew from Groups when this replica becomes the
-// leader. docs/design/consumer-groups.md. Owned, beside its Groups, by the broker's host of the raft log;
+// leader. docs/design/groups.md. Owned, beside its Groups, by the broker's host of the raft log;
 // used only on its shard. The time that comes with each call is steady (from any start, never back);
 // the wall clock's goes into commands and is known by its distance to that.
 //

@@ -1,7 +1,7 @@
 // Groups: the consumer groups of one coordinator, as every replica of its raft log knows them, as a pure
 // state machine: a function of the applied log entries and of nothing else. It holds what must survive a
 // coordinator's death; what may be lost with it is the Coordinator's (coordinator.h).
-// docs/design/consumer-groups.md has the split. Owned by the broker's host of the raft log; used only on
+// docs/design/groups.md has the split. Owned by the broker's host of the raft log; used only on
 // the group's shard. Copyable.
 //
 // References into it are valid until the next apply() or restore().

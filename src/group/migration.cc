@@ -1,5 +1,5 @@
 // Coordinator: a running group changes its protocol. Each way is one command, and each member keeps the
-// partitions that it may be reading. See docs/design/consumer-groups.md.
+// partitions that it may be reading. See docs/design/groups.md.
 #include "group/coordinator.h"
 #include "group/reconcile.h"
 #include "group/topic_names.h"

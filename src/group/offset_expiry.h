@@ -1,5 +1,5 @@
 // OffsetExpiry: decides when the offsets that nobody uses go, and proposes that. `Groups` says which offsets are due.
-// See docs/design/consumer-groups.md. Owned by the Coordinator, which calls it only while it serves.
+// See docs/design/groups.md. Owned by the Coordinator, which calls it only while it serves.
 //
 // `now_ms` is the steady clock's time and `wall_ms` the wall clock's. `live_bytes` is the size of the live groups.
 #pragma once

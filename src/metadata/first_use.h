@@ -1,5 +1,5 @@
 // The features that a queue turns on when a job first asks for them, and the requests that it has to refuse. The leader, the
-// gateway and the commands share these rules. Pure; an error is a sentence for the user. See docs/design/intake.md.
+// gateway and the commands share these rules. Pure; an error is a sentence for the user. See docs/design/paths.md.
 #pragma once
 
 #include "metadata/command.h"

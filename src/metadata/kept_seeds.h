@@ -1,5 +1,5 @@
 // KeptSeeds: the seeds once they are kept for good, and the data folders that take part no more. A value; part of the
-// Cluster. See "After the founding" in docs/design/membership-and-doubt.md.
+// Cluster. See "After the founding" in docs/design/consensus.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,5 +1,5 @@
 // The commands of mirrors and their copies, their bytes, and the sentence with which a copy refuses. Values.
-// See docs/design/mirroring.md.
+// See docs/design/backup.md.
 #pragma once
 
 #include "metadata/types.h"

@@ -1,5 +1,5 @@
 // Schedules: the cluster's schedules, each of which adds a job to a queue at its planned times. A value; part of the
-// Cluster. The queue's partition knows which times have their job. See docs/design/schedules.md.
+// Cluster. The queue's partition knows which times have their job. See docs/design/jobs.md.
 #pragma once
 
 #include "base/bytes_io.h"

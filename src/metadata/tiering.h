@@ -1,5 +1,5 @@
 // Tiered topics in the metadata: their settings, the rules for them, the cluster's bucket, and the deleted topics whose
-// objects may still exist. Values, and pure functions. See docs/design/tiering.md.
+// objects may still exist. Values, and pure functions. See docs/design/storage.md.
 #pragma once
 
 #include "metadata/settings/config_row.h"

@@ -107,7 +107,7 @@ using Configs = std::map<std::string, std::string>;  // only what differs from t
 
 enum class MirrorPhase : std::uint8_t { kCopying = 0, kPromoting = 1, kPromoted = 2 };  // never renumber
 
-// It copies topics of another cluster. See docs/design/mirroring.md.
+// It copies topics of another cluster. See docs/design/backup.md.
 struct Mirror {
   Uuid id = {};
   std::string from = {};    // "host:port,host:port"

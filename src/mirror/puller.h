@@ -1,5 +1,5 @@
 // Puller: the part of a broker that copies from the sources of the cluster's mirrors. It is a Kafka client of both clusters:
-// docs/design/puller.md.
+// docs/design/backup.md.
 //
 // Owned by the composition root. It begins by itself, and everything runs on its executor. Make it after the broker, and
 // destroy it before the broker, while no executor runs.

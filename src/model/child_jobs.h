@@ -1,5 +1,5 @@
 // The values that a parent, its children and their clients share: the header of a child, and the outcome of a call. Pure.
-// Design: docs/design/child-jobs.md. Encoding: docs/format/child-jobs.md.
+// Design: docs/design/steps.md. Encoding: docs/format/child-jobs.md.
 #pragma once
 
 #include "base/slice.h"

@@ -44,7 +44,7 @@ struct Entry {
 // figure 2.)
 //
 // A member whose data was damaged or is gone may have forgotten votes and entries. It is in doubt until the
-// doubt is settled: it takes entries, but neither votes nor counts. (docs/design/membership-and-doubt.md)
+// doubt is settled: it takes entries, but neither votes nor counts. (docs/design/consensus.md)
 struct Doubt {
   std::uint64_t token = 0;  // tells one doubt from the next; stays when it is settled; 0: never was in doubt
   bool open = false;

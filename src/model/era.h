@@ -1,5 +1,5 @@
 // Eras: a log that goes back in time continues in a new era of terms, and skips the numbers that it may have given out
-// meanwhile. All ways back share these distances. See docs/design/eras.md.
+// meanwhile. All ways back share these distances. See docs/design/repair.md.
 #pragma once
 
 #include "model/ids.h"

@@ -1,4 +1,4 @@
-// The headers by which a job joins a batch, or follows one. Pure. See docs/design/batches.md.
+// The headers by which a job joins a batch, or follows one. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "model/ids.h"

@@ -1,4 +1,4 @@
-// The tries of a job, as brokers remember them and clients show them. Plain values. Design: docs/design/job-history.md.
+// The tries of a job, as brokers remember them and clients show them. Plain values. Design: docs/design/jobs.md.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// JobLimits: how many jobs of a queue its workers may get, and which go first. Values. See docs/design/limits.md.
+// JobLimits: how many jobs of a queue its workers may get, and which go first. Values. See docs/design/queues.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // OffsetGaps: the offsets of a partition that a recovery has left without messages. Every count and lag leaves them out.
-// A value. See "Counts" in docs/design/recovery.md.
+// A value. See "Counts" in docs/design/repair.md.
 #pragma once
 
 #include "base/bytes_io.h"

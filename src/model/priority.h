@@ -1,4 +1,4 @@
-// Priority: the level of a job in a queue with queue.priorities. A value. See docs/design/priorities.md.
+// Priority: the level of a job in a queue with queue.priorities. A value. See docs/design/queues.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // The values of the schema registry, as requests carry them and the metadata stores them. Their fields() are those of the
-// requests. See docs/design/schemas.md.
+// requests. See docs/design/gateway.md.
 #pragma once
 
 #include "base/slice.h"

@@ -15,7 +15,7 @@ struct Taker {
   };
   Kind kind = Kind::kMember;
   bool has_spare_try = false;       // see share/spare_try.h
-  bool expects_no_results = false;  // see docs/design/results.md
+  bool expects_no_results = false;  // see docs/design/jobs.md
   // kHttp: the worker's name, or empty. kTethered: the member id of the tether.
   std::string name = {};
 

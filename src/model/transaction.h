@@ -1,6 +1,6 @@
 // Transactions as their participants see them: the events that a coordinator sends, the state that a
 // participant keeps of them, and the control batch that ends a transaction in a partition. Values. See
-// docs/design/transactions.md.
+// docs/design/groups.md.
 #pragma once
 
 #include "base/bytes_io.h"

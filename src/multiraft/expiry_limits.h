@@ -1,5 +1,5 @@
 // ExpiryLimits: how far one replica's clock, settings and state let retention go. A value that needs no clock to be compared, so
-// the replicas can vote with it. See docs/design/retention.md.
+// the replicas can vote with it. See docs/design/storage.md.
 #pragma once
 
 #include "model/configuration.h"

@@ -1,6 +1,6 @@
 // FlushPacer: spaces the flushes of a shard that has very many entries and too little of a core. Each flush costs
 // messages to the peers and work in the kernel, so fewer of them leave more time for requests. A shard that waits for a
-// core less than half of the time never pauses. See docs/design/memory-and-latency.md. Owned by the ReadyLoop.
+// core less than half of the time never pauses. See docs/design/paths.md. Owned by the ReadyLoop.
 #pragma once
 
 #include "env/clock.h"

@@ -1,5 +1,5 @@
 // ForgetfulFilter: the RecordFilter of a state that forgets which records were aborted, once its own log has lost them. Such a state
-// must not meet the aborted records of another replica. See docs/design/held-segments.md.
+// must not meet the aborted records of another replica. See docs/design/storage.md.
 #pragma once
 
 #include "base/slice.h"

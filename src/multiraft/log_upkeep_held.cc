@@ -1,5 +1,5 @@
 // LogUpkeep: moves the start of a log past entries that its state machine still needs, and has the held segments
-// cleaned. Each replica does so for itself. Design: docs/design/held-segments.md.
+// cleaned. Each replica does so for itself. Design: docs/design/storage.md.
 #include "multiraft/log_upkeep.h"
 #include "multiraft/shard_parts.h"
 

@@ -1,7 +1,7 @@
 // MemberChange: moves one replica to its target replicas, in steps that each leader can continue. New replicas
 // are learners until they have caught up. Then one joint configuration takes all new ones in and all old ones
 // out. The object keeps nothing that a new leader would miss: it starts from the replica's configuration. Why
-// these steps are safe: docs/design/membership-and-doubt.md.
+// these steps are safe: docs/design/consensus.md.
 //
 // Owned by the code that drives the replica (the broker's Reassigner, a test), used on the replica's shard, not
 // from within StateMachine::apply.

@@ -141,7 +141,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
   std::string loss;
   if (const auto at = parts_->recovered.find(id); at != parts_->recovered.end()) {
     // With another list of seeds a slot is another broker's, who must not get the vote that was given in this
-    // term: from here on it counts as our own. (docs/design/membership-and-doubt.md)
+    // term: from here on it counts as our own. (docs/design/consensus.md)
     if (NodeId& vote = at->second.hard_state.voted_for; id == kMetadataLog && vote != kNoNode) vote = self;
     if (at->second.hard_state.doubt == kContradicted && parts_->accepts_old_copy)
       at->second.damage = "--accept-old-copy gives up the entries that a leader has contradicted";

@@ -84,7 +84,7 @@ class Shard {
   void mark_flushes();
   // See storage::Store::set_erase_ms().
   void set_erase_ms(std::int64_t ms);
-  // The operator accepts that acknowledged entries are lost (docs/design/lost-data.md). Before any replica is created.
+  // The operator accepts that acknowledged entries are lost (docs/design/repair.md). Before any replica is created.
   // `on_mixed` runs at most once, on this shard: when the copies of a log differ, or one is missing.
   void accept_old_copy(env::Task on_mixed);
   EntryFetcher& entry_fetcher();

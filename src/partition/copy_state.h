@@ -1,5 +1,5 @@
 // CopyState: what a partition of a mirror's copy knows of its source, and the two commands that change it. A plain value, a
-// function of the log; part of Partition. See docs/design/mirroring.md.
+// function of the log; part of Partition. See docs/design/backup.md.
 #pragma once
 
 #include "base/bytes_io.h"

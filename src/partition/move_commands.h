@@ -1,5 +1,5 @@
 // The commands by which records move to another partition exactly once: delayed records, dead letters,
-// and letters that are sent back. Values. Design: docs/design/moving-records.md. Encoding: docs/format/partition-snapshot.md.
+// and letters that are sent back. Values. Design: docs/design/queues.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
 #include "base/bytes_io.h"

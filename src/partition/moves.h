@@ -1,5 +1,5 @@
 // Moves: the records that have to leave a partition for another one, and the newest batch that came from each
-// other partition. A plain value, a function of the log; part of Partition. See docs/design/moving-records.md.
+// other partition. A plain value, a function of the log; part of Partition. See docs/design/queues.md.
 #pragma once
 
 #include "model/record_batch.h"

@@ -1,6 +1,6 @@
 // RecentEnds: when the jobs of a queue's partition have finished, for as long as the queue keeps them. Where it is not
 // exact, it names a later time. Each replica's host has its own, and saves it with the snapshot. A value.
-// Design: docs/design/held-segments.md.
+// Design: docs/design/storage.md.
 #pragma once
 
 #include "base/bytes_io.h"

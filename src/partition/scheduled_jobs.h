@@ -1,5 +1,5 @@
 // The jobs of schedules. Each is a moved batch: its source is the schedule, and its number is the planned time. So one entry
-// commits the job and the schedule's progress. Pure. See docs/design/schedules.md.
+// commits the job and the schedule's progress. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "base/bytes_io.h"

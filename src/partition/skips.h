@@ -1,5 +1,5 @@
 // The entries by which a partition skips numbers of a lost time. `kontiki recover` writes them into the files, and a leader
-// proposes them in the other ways back. Pure functions. See docs/design/eras.md.
+// proposes them in the other ways back. Pure functions. See docs/design/repair.md.
 #pragma once
 
 #include "partition/command.h"

@@ -1,5 +1,5 @@
 // Tier: the objects in a bucket that hold the old records of one partition. It is a part of the replicated state. A value.
-// See docs/design/tiering.md.
+// See docs/design/storage.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,5 +1,5 @@
 // UniqueIds: the ids of the jobs that a queue has stored lately, by which its leader recognises a repeat. A plain value, a
-// function of the log; part of Uniqueness. Design: docs/design/unique-jobs.md. Encoding: docs/format/partition-snapshot.md.
+// function of the log; part of Uniqueness. Design: docs/design/jobs.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
 #include "base/bytes_io.h"

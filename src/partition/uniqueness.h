@@ -1,5 +1,5 @@
 // Uniqueness: all ids and tokens by which the leader of a queue recognises a repeat. A plain value; part of Partition.
-// Design: docs/design/unique-jobs.md. Encoding: docs/format/partition-snapshot.md.
+// Design: docs/design/jobs.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
 #include "partition/transactions.h"

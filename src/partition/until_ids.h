@@ -1,5 +1,5 @@
 // UntilIds: the ids that stay taken until their jobs finish or start in the queue's own group. A plain value, a function
-// of the log; part of Uniqueness. Design: docs/design/unique-jobs.md.
+// of the log; part of Uniqueness. Design: docs/design/jobs.md.
 #pragma once
 
 #include "partition/unique_ids.h"

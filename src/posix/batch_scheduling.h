@@ -1,6 +1,6 @@
 // BatchScheduling: while very many requests come, a thread of this process that wakes up waits for a free core, and does
 // not take one from a running thread (SCHED_BATCH). More requests then share a turn and a flush. It changes nothing
-// while a core is free. See docs/design/memory-and-latency.md. Owned by server/, used on one thread.
+// while a core is free. See docs/design/paths.md. Owned by server/, used on one thread.
 #pragma once
 
 #include <cstdint>

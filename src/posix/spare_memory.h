@@ -1,7 +1,7 @@
 // SpareMemory: decides whether memory that the process has used and freed stays with it, and prepares new
 // memory. By itself the allocator gives back memory that was unused for ten seconds, piece by piece, which
 // takes its huge pages apart and halves the speed of a busy broker. New memory has to be cleared by the
-// kernel, a huge page at once, while the shard waits. See docs/design/memory-and-latency.md.
+// kernel, a huge page at once, while the shard waits. See docs/design/paths.md.
 //
 // While there is traffic all memory stays with the process. Beside a slow load a thread of its own keeps some
 // cleared memory ready for each shard. After a quiet time the memory goes back.

@@ -1,5 +1,5 @@
 // Doubt: members whose data was damaged or lost may have forgotten a vote or an entry. They take part again,
-// without an operator, as soon as nothing that they forgot can matter. docs/design/membership-and-doubt.md
+// without an operator, as soon as nothing that they forgot can matter. docs/design/consensus.md
 // has the proof; in short:
 //   1. A member in doubt grants no vote and does not campaign. Its acknowledgements count for nothing, and
 //      each of them says so to the leader.

@@ -1,6 +1,6 @@
 // Succession: when the leader's node is down, one follower campaigns at once, and the others wait for it. All followers
 // pick the same one by the log's lot. So the logs of a dead node spread evenly over the others, and votes are rarely
-// split. These rules only choose the moments of pre-votes. See docs/design/leadership.md.
+// split. These rules only choose the moments of pre-votes. See docs/design/consensus.md.
 #include "raft/core.h"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // carry_out: writes the new files of all folders first, and changes none unless all have found room. See "All or nothing" in
-// docs/design/recovery.md.
+// docs/design/repair.md.
 #include "broker/cluster/health/disk_watch.h"
 #include "recovery/recovery.h"
 #include "recovery/rewrite_folder.h"

@@ -1,5 +1,5 @@
 // A copy of a folder may have been recovered before, by the same plan. So the clock lengthens the plan's skips. Survivors
-// on other machines have other clocks, and need not agree with these changes. See docs/design/eras.md.
+// on other machines have other clocks, and need not agree with these changes. See docs/design/repair.md.
 #pragma once
 
 #include "recovery/plan.h"

@@ -1,4 +1,4 @@
-// Problem: why `kontiki recover` cannot go on. The design of this module is in docs/design/recovery.md.
+// Problem: why `kontiki recover` cannot go on. The design of this module is in docs/design/repair.md.
 #pragma once
 
 #include "base/result.h"

@@ -1,5 +1,5 @@
 // The last resort, behind `kontiki recover`: a cluster goes on from the folders of stopped brokers, although logs have
-// lost their majority or their only sound copy. See docs/design/recovery.md.
+// lost their majority or their only sound copy. See docs/design/repair.md.
 //
 // Blocking. The caller keeps brokers out of the folders.
 #pragma once

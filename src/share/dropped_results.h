@@ -1,5 +1,5 @@
 // Which endings a leader announces so that a job whose result was dropped does not look like one that has returned null.
-// Pure. See docs/design/results.md.
+// Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "share/job_notes.h"

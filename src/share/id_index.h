@@ -1,5 +1,5 @@
 // IdIndex: the offsets of a partition's jobs, by the hashes of their ids. An id takes a little over four bytes. The index
-// keeps only a part of each hash, so its owner compares the records. Pure. See docs/design/jobs-by-id.md.
+// keeps only a part of each hash, so its owner compares the records. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "model/ids.h"

@@ -2,7 +2,7 @@
 // jobs, the end of those that were not accepted at their first try, and the cancelled jobs that workers still hold.
 // A plain value, a function of the log; part of partition::Partition. It is empty until the first NoteJobs.
 // A replica that is short of memory forgets traces, errors and endings earlier than the others.
-// Design: docs/design/jobs-by-id.md. Encoding: docs/format/partition-snapshot.md.
+// Design: docs/design/jobs.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,5 +1,5 @@
 // ProgressNotes: the newest progress that workers have sent for their jobs. Only a leader has it, in memory. Pure; owned by
-// the Queues of a shard. Design: docs/design/results.md.
+// the Queues of a shard. Design: docs/design/jobs.md.
 #pragma once
 
 #include "model/ids.h"

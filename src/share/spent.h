@@ -1,5 +1,5 @@
 // Spent: when the buckets of a group's slow rates are full again. A new leader goes on from these times. A plain value;
-// part of Window. SpentKeys has the times of keys. See docs/design/limits.md.
+// part of Window. SpentKeys has the times of keys. See docs/design/queues.md.
 #pragma once
 
 #include "base/bytes_io.h"

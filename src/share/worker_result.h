@@ -1,4 +1,4 @@
-// The result of an accepted job travels to its topic inside Part::reason, with the time of the acceptance. Pure. Design: docs/design/results.md.
+// The result of an accepted job travels to its topic inside Part::reason, with the time of the acceptance. Pure. Design: docs/design/jobs.md.
 #pragma once
 
 #include <cstdint>

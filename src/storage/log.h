@@ -103,7 +103,7 @@ struct LastCompaction {
 
 class SegmentWriter;
 
-// The segments outside of the raft log: docs/design/held-segments.md.
+// The segments outside of the raft log: docs/design/storage.md.
 struct Held {
   // Invariant: they rise without overlap. Each ends at or before the log's start, or else it begins behind it and
   // was fetched ahead of a snapshot.

@@ -1,5 +1,5 @@
 // Store: the age of records, by their own timestamps. A record is overdue when it has been expired for longer than it may
-// wait for the others in its file. Design: docs/design/retention.md.
+// wait for the others in its file. Design: docs/design/storage.md.
 #include "storage/held/held_plan.h"
 #include "storage/store_parts.h"
 

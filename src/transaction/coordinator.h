@@ -1,6 +1,6 @@
 // Coordinator: the leader's part of transactions: it gives producers their epochs, and decides when a
 // transaction begins, commits and aborts. Volatile; made anew from Transactions when this replica becomes the
-// leader. docs/design/transactions.md. Owned, beside its Transactions, by the broker's host of the raft
+// leader. docs/design/groups.md. Owned, beside its Transactions, by the broker's host of the raft
 // group; used only on its shard. The time that comes with each call is steady (from any start, never
 // back).
 //

@@ -1,6 +1,6 @@
 // A commit may reserve the producer's next transaction: the log then has that one as open, with the same
 // participants, and its beginning needs no command. The leader that wrote a reservation knows whether the
-// producer has used it. A later leader asks the participants. See docs/design/transactions.md.
+// producer has used it. A later leader asks the participants. See docs/design/groups.md.
 #pragma once
 
 #include "transaction/types.h"

@@ -1,5 +1,5 @@
 // The nouns of transactions: the producer of a transactional id with its newest transaction, requests and
-// answers, and the one closed list of errors. Values. See docs/design/transactions.md.
+// answers, and the one closed list of errors. Values. See docs/design/groups.md.
 #pragma once
 
 #include "base/strong_id.h"

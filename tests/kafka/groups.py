@@ -3,8 +3,8 @@
 Each test plays the same at both brokers and compares all answers, but for the order of lists, which in Kafka is that of its
 hash tables, and for topics without partitions, which Kafka leaves out. What else differs, on purpose or harmlessly, is not
 asked for here:
-- Which protocol wins with equal votes, and who leads after the leader has left, is chance in Kafka (docs/design/consumer-groups.md).
-- A static member that comes back with other topics gets its old assignment in Kafka; here the group assigns anew (docs/design/consumer-groups.md).
+- Which protocol wins with equal votes, and who leads after the leader has left, is chance in Kafka (docs/design/groups.md).
+- A static member that comes back with other topics gets its old assignment in Kafka; here the group assigns anew (docs/design/groups.md).
 - A group or partition that one request names twice: one of the brokers answers it once, the other twice (docs/reference/limits.md).
 - SyncGroup 5 without protocol type and name is refused by Kafka, and served here.
 - Kafka never answers a JoinGroup that its member has sent anew meanwhile, nor the waiting SyncGroup of one that leaves.

@@ -1,4 +1,4 @@
-// The gaps that a restore leaves before and behind the records of each partition. See docs/design/eras.md.
+// The gaps that a restore leaves before and behind the records of each partition. See docs/design/repair.md.
 #pragma once
 
 #include "backup/files/shared.h"

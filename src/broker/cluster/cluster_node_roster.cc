@@ -1,5 +1,5 @@
 // ClusterNode: takes rosters from the metadata and from other brokers, and acts on what they say of this broker. See
-// "After the founding" in docs/design/membership-and-doubt.md.
+// "After the founding" in docs/design/consensus.md.
 #include "base/check.h"
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"

@@ -1,5 +1,5 @@
 // CompactedCall: asks how far a replica is compacted. A tombstone stays until no
-// replica has the values that it deletes. See docs/design/retention.md.
+// replica has the values that it deletes. See docs/design/storage.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

@@ -1,6 +1,6 @@
 // The calls by which retention moves a partition's start. A replica that would drop
 // records asks the voters for their limits. It then asks the leader to expire what a majority would.
-// See docs/design/retention.md.
+// See docs/design/storage.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

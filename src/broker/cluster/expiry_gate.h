@@ -1,5 +1,5 @@
 // ExpiryGate: keeps retention from acting on settings that may be out of date. A broker that is cut off, was paused or is
-// behind may have missed a raise of retention.ms. See docs/design/retention.md.
+// behind may have missed a raise of retention.ms. See docs/design/storage.md.
 //
 // A part of the shard, used only on its executor.
 #pragma once

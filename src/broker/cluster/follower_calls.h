@@ -1,4 +1,4 @@
-// The calls between a partition's leader and a follower at which consumers read (docs/design/nearest-replica.md).
+// The calls between a partition's leader and a follower at which consumers read (docs/design/paths.md).
 #pragma once
 
 #include "broker/cluster/peer_call.h"

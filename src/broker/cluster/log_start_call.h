@@ -1,5 +1,5 @@
 // LogStartCall: asks a partition's leader for its earliest offset. A group's coordinator
-// keeps an unused offset until that has passed it. See docs/design/consumer-groups.md.
+// keeps an unused offset until that has passed it. See docs/design/groups.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

@@ -1,5 +1,5 @@
 // The finding that the brokers have started from copies of different moments. The logs soon become equal, so a file
-// in the data folder keeps the finding. A start without --accept-old-copy confirms it. See docs/design/eras.md.
+// in the data folder keeps the finding. A start without --accept-old-copy confirms it. See docs/design/repair.md.
 // Both functions run on shard 0.
 #pragma once
 

@@ -1,5 +1,5 @@
 // After a way back in time, a partition or a group may have an open transaction that no coordinator knows. Its leader
-// aborts it, since nothing else would end it. See docs/design/eras.md.
+// aborts it, since nothing else would end it. See docs/design/repair.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

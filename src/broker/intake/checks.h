@@ -1,5 +1,5 @@
 // The checks of an arriving batch. Each is a pure function in a file of its name, and has a row in checks.cc. It
-// returns a refusal, or adds to the facts. See docs/design/intake.md.
+// returns a refusal, or adds to the facts. See docs/design/paths.md.
 #pragma once
 
 #include "broker/intake/check_list.h"

@@ -1,5 +1,5 @@
 // CopiedBatches: turns one partition's part of a Fetch answer of another cluster into the entries of a copy, a step at a
-// time. It changes no other state. Owned by the request that brings the part. See docs/design/mirroring.md.
+// time. It changes no other state. Owned by the request that brings the part. See docs/design/backup.md.
 #pragma once
 
 #include "broker/intake/refusal.h"

@@ -1,5 +1,5 @@
 // The way of every batch into a partition's log, between Partition::admit and the proposal: the batch is unpacked
-// once, checked, and rewritten and compressed at most once. Nothing changes here but the budget. See docs/design/intake.md.
+// once, checked, and rewritten and compressed at most once. Nothing changes here but the budget. See docs/design/paths.md.
 #pragma once
 
 #include "broker/intake/checks.h"

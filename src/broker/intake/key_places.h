@@ -1,5 +1,5 @@
 // KeyPlaces: in which partition a key may stand, in an ordered queue or in the topic of an ordered subscription. It points
-// into the cluster's metadata, and lives for one call. Pure. See docs/design/intake.md.
+// into the cluster's metadata, and lives for one call. Pure. See docs/design/paths.md.
 #pragma once
 
 #include "base/slice.h"

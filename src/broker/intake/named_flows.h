@@ -1,5 +1,5 @@
 // NamedFlows: judges the flows with a name that begin in one record batch of a producer. Each is stored as a whole, or
-// dropped as a whole because all its jobs are repeats, or refused. Pure. See docs/design/batches.md.
+// dropped as a whole because all its jobs are repeats, or refused. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "broker/intake/refusal.h"

@@ -1,5 +1,5 @@
 // Recoding: the step of take_in() that gives a batch the codec of its topic's compression.type. It lives for one call of
-// take_in(), and changes only the budget. See docs/design/intake.md.
+// take_in(), and changes only the budget. See docs/design/paths.md.
 #pragma once
 
 #include "broker/intake/checks.h"

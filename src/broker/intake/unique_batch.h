@@ -1,4 +1,4 @@
-// Finds the repeats in a producer's batch for a queue, by tokens and ids. Pure. See docs/design/unique-jobs.md.
+// Finds the repeats in a producer's batch for a queue, by tokens and ids. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "base/result.h"

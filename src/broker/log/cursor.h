@@ -1,6 +1,6 @@
 // Cursor: reads the committed batches of a partition in order, for Fetch and for every reader inside the broker. It
 // never waits for the device: a read of data that only the disk has is pending. It passes the batches that compaction
-// has emptied and the gaps of held segments, and stops where its isolation ends. See docs/design/reading.md.
+// has emptied and the gaps of held segments, and stops where its isolation ends. See docs/design/paths.md.
 //
 // A Cursor lives as long as its PartitionLog, which is one task. A reader keeps an offset between tasks. Making a
 // Cursor costs nothing.

@@ -1,5 +1,5 @@
 // Downloads: the pieces and indexes of objects that the readers of one shard need, in one bounded cache in memory. A part of
-// the shard. See docs/design/tiering.md.
+// the shard. See docs/design/storage.md.
 #pragma once
 
 #include "broker/shard/lifetime.h"

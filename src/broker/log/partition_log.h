@@ -1,5 +1,5 @@
 // PartitionLog: a view of the committed records of one replica. A Cursor reads them by offset, and a TimeLookup by
-// time. See docs/design/reading.md.
+// time. See docs/design/paths.md.
 //
 // PartitionHost::partition_log() makes the view. It is valid on the partition's shard until the current task ends.
 #pragma once

@@ -1,6 +1,6 @@
 // DoubtfulFollowers: tells which followers a page of unfinished jobs has to show as untouched. The pages of a backup or a
 // mirror are read at different times. So a released follower could come to stand beside a member that has to run again.
-// It lives for one page, on the partition's shard. See docs/design/batches.md.
+// It lives for one page, on the partition's shard. See docs/design/jobs.md.
 #pragma once
 
 #include "partition/partition.h"

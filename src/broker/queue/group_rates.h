@@ -1,4 +1,4 @@
-// GroupRates: the token buckets of the share groups of one queue. See docs/design/limits.md.
+// GroupRates: the token buckets of the share groups of one queue. See docs/design/queues.md.
 //
 // Owned by the partition's JobIndexes, for as long as this broker leads. Used only on the partition's shard.
 #pragma once

@@ -1,4 +1,4 @@
-// The members and followers of a queue as pages of facts, and the way back. Pure. See docs/design/batches.md.
+// The members and followers of a queue as pages of facts, and the way back. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "kafka/messages/job_facts.h"

@@ -1,5 +1,5 @@
 // Finds the results of many jobs in one partition of a topic of results, for ListResults. Everything runs on the
-// partition's shard, in steps. See docs/design/batches.md.
+// partition's shard, in steps. See docs/design/jobs.md.
 #pragma once
 
 #include "kafka/messages/job_batches.h"

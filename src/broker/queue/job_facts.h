@@ -1,4 +1,4 @@
-// The state of a partition as pages of facts, and the way back. See docs/design/queue-state.md.
+// The state of a partition as pages of facts, and the way back. See docs/design/backup.md.
 #pragma once
 
 #include "kafka/messages/job_facts.h"

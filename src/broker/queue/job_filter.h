@@ -1,5 +1,5 @@
 // Lists or counts the jobs of one partition that pass the filter of a ListJobs, parked ones too. Everything runs on the
-// partition's shard, in steps. See docs/design/jobs-by-id.md.
+// partition's shard, in steps. See docs/design/jobs.md.
 #pragma once
 
 #include "kafka/messages/list_jobs.h"

@@ -1,5 +1,5 @@
 // JobIds: a replica's index of the ids in one partition, and the reader that fills it from the log. It reads nothing
-// but a probe until it knows that the partition has ids, or somebody asks for one. See docs/design/jobs-by-id.md.
+// but a probe until it knows that the partition has ids, or somebody asks for one. See docs/design/jobs.md.
 //
 // Owned by Queues. Used only on the partition's shard.
 #pragma once

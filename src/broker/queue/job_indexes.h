@@ -1,5 +1,5 @@
 // JobIndexes: fills the index of each share group that needs one from the partition's log, and moves its clocks. It
-// proposes nothing. See docs/design/job-index.md.
+// proposes nothing. See docs/design/queues.md.
 //
 // Owned by IndexUpkeep. The ShareLog's leader has the indexes themselves. Used only on the partition's shard.
 #pragma once

@@ -1,4 +1,4 @@
-// JobIndexes: takes wait while a job of a higher priority may be on its way into memory. See docs/design/priorities.md.
+// JobIndexes: takes wait while a job of a higher priority may be on its way into memory. See docs/design/queues.md.
 
 #include "broker/queue/job_indexes.h"
 #include "broker/replicas/partition_host.h"

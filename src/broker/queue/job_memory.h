@@ -1,5 +1,5 @@
 // JobMemory: the budget for all that the replicas of a shard remember of single jobs. Above it, they forget.
-// A part of the Queues. Design: docs/design/job-history.md.
+// A part of the Queues. Design: docs/design/jobs.md.
 #pragma once
 
 #include "model/ids.h"

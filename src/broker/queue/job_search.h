@@ -1,5 +1,5 @@
 // Finds jobs in one partition by state, id or offset, for ListJobs and SteerJobs. Everything runs on the partition's
-// shard, in steps. See docs/design/jobs-by-id.md.
+// shard, in steps. See docs/design/jobs.md.
 #pragma once
 
 #include "kafka/messages/list_jobs.h"

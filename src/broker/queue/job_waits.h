@@ -1,5 +1,5 @@
 // JobWaits: the requests that wait for the ends of jobs, in the partitions that one shard leads. It reads only committed state.
-// Owned by Queues, and used only on its shard. See docs/design/results.md.
+// Owned by Queues, and used only on its shard. See docs/design/jobs.md.
 #pragma once
 
 #include "broker/shard/timer.h"

@@ -1,5 +1,5 @@
 // KnownTokensCall: asks the leader of a queue's partition which tokens it has. A gateway
-// sends it after the queue has got more partitions or another partitioner. See docs/design/unique-jobs.md.
+// sends it after the queue has got more partitions or another partitioner. See docs/design/jobs.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

@@ -1,6 +1,6 @@
 // ShareHost: the work of a partition's leader for its share groups. It owns the parts in the folder `sharing`, gives them the
 // partition's events, and leads a request through them. Every change is a command in the partition's log, and answers leave
-// when it is applied. See docs/design/share-groups.md.
+// when it is applied. See docs/design/queues.md.
 //
 // Owned by Queues, for as long as this broker leads and somebody shares the partition. Used only on the partition's shard.
 #pragma once

@@ -1,7 +1,7 @@
 // CoordinatorHost: the coordinator of some consumer groups on this broker: one raft log, with the groups as
 // its state machine (group::Groups) and, while this broker leads it, the part that talks to members
 // (group::Coordinator). Brings the coordinator's decisions to the log and its answers to the requests. See
-// docs/design/consumer-groups.md.
+// docs/design/groups.md.
 #pragma once
 
 #include "base/prng.h"

@@ -1,4 +1,4 @@
-// PartitionReader: the fetches that a follower answers (docs/design/nearest-replica.md).
+// PartitionReader: the fetches that a follower answers (docs/design/paths.md).
 
 #include "broker/replicas/partition_reader.h"
 #include "broker/replicas/rack_notes.h"

@@ -1,6 +1,6 @@
 // JobRecordFilter: the entries of a partition that its held segments keep. These are the records that the state needs, the
 // records that have not expired, and the live pages and steps of unfinished jobs. A compacted topic needs neither its empty
-// batches nor the markers of its transactions. See docs/design/held-segments.md.
+// batches nor the markers of its transactions. See docs/design/storage.md.
 //
 // It reads the partition at each call, and is used on its shard while the replica exists.
 #pragma once

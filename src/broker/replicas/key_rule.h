@@ -1,4 +1,4 @@
-// The changes by which an ordered queue learns its partitioner. See docs/design/intake.md.
+// The changes by which an ordered queue learns its partitioner. See docs/design/paths.md.
 #pragma once
 
 #include "broker/intake/key_places.h"

@@ -1,4 +1,4 @@
-// The retention of one replica of a tiered partition. A pure function. See docs/design/tiering.md.
+// The retention of one replica of a tiered partition. A pure function. See docs/design/storage.md.
 #pragma once
 
 #include "multiraft/state_machine.h"

@@ -1,5 +1,5 @@
 // OffsetSkip: a leader leaves a gap of offsets, so that it reuses none that clients may remember. It does so after a start
-// from an old copy, for a restore, and before a forced promotion. See docs/design/eras.md.
+// from an old copy, for a restore, and before a forced promotion. See docs/design/repair.md.
 //
 // It owns the skip that was requested, with its answer, and the term in which a forced promotion has skipped. It is part
 // of a PartitionHost, and is used only on that shard.

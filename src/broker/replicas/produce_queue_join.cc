@@ -1,5 +1,5 @@
 // ProduceQueue: the first batches of a transaction wait for its coordinator. Its answer has the beginning, which
-// goes into the log with the batches right behind it. See docs/design/transactions.md.
+// goes into the log with the batches right behind it. See docs/design/groups.md.
 
 #include "broker/replicas/produce_queue.h"
 #include "broker/shard/shard_context.h"

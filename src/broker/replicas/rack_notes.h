@@ -1,4 +1,4 @@
-// RackNotes: the state of one replica for consumers that read in their own rack (docs/design/nearest-replica.md).
+// RackNotes: the state of one replica for consumers that read in their own rack (docs/design/paths.md).
 // Owned by its PartitionReader while such consumers come, used on its shard.
 #pragma once
 

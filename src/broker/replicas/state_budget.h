@@ -1,5 +1,5 @@
 // StateBudget: the memory that the state of all partitions on this broker takes, and whether more may come. Each shard
-// counts its own replicas, and tells the other shards in steps. A part of the shard. See docs/design/unique-jobs.md.
+// counts its own replicas, and tells the other shards in steps. A part of the shard. See docs/design/jobs.md.
 #pragma once
 
 #include "broker/intake/state_room.h"

@@ -1,7 +1,7 @@
 // TransactionHost: the coordinator of some transactional ids on this broker: one raft log, with their state
 // as its state machine (transaction::Transactions) and, while this broker leads it, the part that decides
 // (transaction::Coordinator). Brings its decisions to the log and its notices to the participants. See
-// docs/design/transactions.md.
+// docs/design/groups.md.
 #pragma once
 
 #include "broker/replicas/command_host.h"

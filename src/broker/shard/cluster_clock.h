@@ -1,5 +1,5 @@
 // ClusterClock: the clock of a broker. Its wall clock is the machine's while that agrees with the majority's. Otherwise
-// it goes on from the last agreed time by the steady clock. The ClockWatch tells it that time. See docs/design/clocks.md.
+// it goes on from the last agreed time by the steady clock. The ClockWatch tells it that time. See docs/design/consensus.md.
 //
 // Owned by the ClusterNode; every thread may read it. An offset is the wall clock minus the steady clock, in ms.
 #pragma once

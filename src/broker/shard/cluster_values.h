@@ -1,6 +1,6 @@
 // Cluster values: for the settings by which a broker deletes data, all brokers use one value, whatever their own flags say.
 // Each broker notes the values that it was given in the metadata. Of those, the one that deletes least counts. The metadata
-// also remembers the result, for a time when no broker is given a value. Pure functions. See docs/design/retention.md.
+// also remembers the result, for a time when no broker is given a value. Pure functions. See docs/design/storage.md.
 //
 // `process` has the values of this broker's flags, environment and file.
 #pragma once

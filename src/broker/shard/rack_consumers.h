@@ -1,5 +1,5 @@
 // RackConsumers: the connections of one shard that may read from this broker as a follower. A broker that stops sends them
-// to the leaders first (docs/design/nearest-replica.md). Owned by the ShardContext, used on its shard.
+// to the leaders first (docs/design/paths.md). Owned by the ShardContext, used on its shard.
 //
 // Bounded by the shard's connections.
 #pragma once

@@ -1,5 +1,5 @@
 // Inventory: the result of comparing a listing of a partition's folder with its rows. So a loss is found without a reader,
-// and by every new leader. A value of the leader, with the errand that makes it. See docs/design/tiering.md.
+// and by every new leader. A value of the leader, with the errand that makes it. See docs/design/storage.md.
 #pragma once
 
 #include "broker/tier/errand.h"

@@ -1,5 +1,5 @@
 // Tiers: the work of one shard for the tiered partitions that it leads. It uploads their records, applies their retention,
-// deletes their objects, and checks and rebuilds their rows. A part of the shard. See docs/design/tiering.md.
+// deletes their objects, and checks and rebuilds their rows. A part of the shard. See docs/design/storage.md.
 //
 // It has no timer while the broker has no bucket and the cluster has no tiered topic.
 #pragma once

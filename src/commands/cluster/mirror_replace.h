@@ -1,4 +1,4 @@
-// The steps of `kontiki mirror create --replace` (docs/design/mirroring.md). They block the command's thread.
+// The steps of `kontiki mirror create --replace` (docs/design/backup.md). They block the command's thread.
 #pragma once
 
 #include "commands/terminal/shared.h"

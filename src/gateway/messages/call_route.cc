@@ -1,6 +1,6 @@
 // POST /queues/{queue}/call: the worker that holds a job calls children. The gateway saves the call, adds the children
 // that have no end yet, and answers with the step. All of that happens as the worker's user, and can be repeated.
-// See docs/design/child-jobs.md.
+// See docs/design/steps.md.
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_to_add.h"
 #include "gateway/messages/screening.h"

@@ -1,5 +1,5 @@
 // GrownQueues: finds the partitions that know the tokens of an add, after its queue has got more partitions or
-// another partitioner. Owned by the route of adds, on one gateway's thread. See docs/design/unique-jobs.md.
+// another partitioner. Owned by the route of adds, on one gateway's thread. See docs/design/jobs.md.
 #pragma once
 
 #include "gateway/cluster/clients.h"

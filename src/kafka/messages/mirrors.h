@@ -1,6 +1,6 @@
 // Mirrors (Kontiki's API key 32032, version 0): lists, creates, changes, promotes or deletes mirrors. Any broker takes it.
 // Listing takes the right to describe the cluster, and a change the right to alter it. No answer holds
-// the secret. See docs/design/mirroring.md.
+// the secret. See docs/design/backup.md.
 #pragma once
 
 #include "base/slice.h"

@@ -1,5 +1,5 @@
 // Kontiki's requests for the schema registry: ReadSchemas (API key 32056) and ChangeSchemas (32057). Any broker takes them.
-// See docs/design/schemas.md.
+// See docs/design/gateway.md.
 #pragma once
 
 #include "kafka/api.h"

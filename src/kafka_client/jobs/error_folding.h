@@ -1,4 +1,4 @@
-// Folding joins the patterns of errors that differ only in a host, a file or a name. Pure. See docs/design/job-history.md.
+// Folding joins the patterns of errors that differ only in a host, a file or a name. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include <cstddef>

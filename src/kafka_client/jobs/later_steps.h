@@ -1,6 +1,6 @@
 // LaterSteps: finds what has to return to one queue with the members that a redrive has chosen. Those are the followers
 // that have died of their batches, step after step, and the on_failure jobs of their flows. Pure; a part of Letters.
-// See docs/design/batches.md.
+// See docs/design/jobs.md.
 #pragma once
 
 #include "kafka/dead_letter.h"

@@ -1,4 +1,4 @@
-// Letters: a redrive continues the flows of its letters. See docs/design/batches.md.
+// Letters: a redrive continues the flows of its letters. See docs/design/jobs.md.
 
 #include "base/printable.h"
 #include "kafka_client/jobs/earlier_moves.h"

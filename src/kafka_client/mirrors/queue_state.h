@@ -1,5 +1,5 @@
 // All state of a queue, and the way in which each kind gets into a backup and into a mirror's copy. Both work from this
-// table. See docs/design/queue-state.md. Arguments outlive the Tasks.
+// table. See docs/design/backup.md. Arguments outlive the Tasks.
 #pragma once
 
 #include "kafka/messages/describe_ties.h"

@@ -1,5 +1,5 @@
 // Growth: a cluster that was founded by one or two brokers gives its topics that many replicas by default. Once it has three
-// brokers, such partitions get three. Pure functions. See docs/design/healing.md.
+// brokers, such partitions get three. Pure functions. See docs/design/repair.md.
 #pragma once
 
 #include "metadata/cluster.h"

@@ -1,6 +1,6 @@
 // Healing: the decisions of the metadata's leader about replicas. It says when a new plan is due, starts a bounded number
 // of the plan's moves, and withdraws moves that have lost their purpose. Its owner carries the decisions out. It lives for
-// one lead, and has no clock and no network. See docs/design/healing.md.
+// one lead, and has no clock and no network. See docs/design/repair.md.
 #pragma once
 
 #include "metadata/cluster.h"

@@ -1,6 +1,6 @@
 // HealingRound: one plan of the metadata's leader. It reads the metadata, takes the sizes that its owner has asked the
 // brokers for, and runs the Planner. Each call is a short step, and the metadata may change between two of them: a
-// command carries what its plan saw. Has no clock and no network. See docs/design/healing.md.
+// command carries what its plan saw. Has no clock and no network. See docs/design/repair.md.
 #pragma once
 
 #include "metadata/cluster.h"

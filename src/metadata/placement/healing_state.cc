@@ -1,4 +1,4 @@
-// Cluster: the commands and the stored state of healing and balancing (docs/design/healing.md).
+// Cluster: the commands and the stored state of healing and balancing (docs/design/repair.md).
 #include "base/fields.h"
 #include "metadata/cluster.h"
 #include "metadata/levels.h"

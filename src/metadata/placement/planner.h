@@ -1,6 +1,6 @@
 // Planner: decides which replicas move to which brokers, for healing, for balancing and for `kontiki cluster spread`.
 // New partitions are placed by placement.h. A function of its inputs that runs in short steps, so that a shard can
-// plan for a hundred thousand partitions between its other work. See docs/design/healing.md.
+// plan for a hundred thousand partitions between its other work. See docs/design/repair.md.
 //
 // Use: add() each partition, topic by topic; set_size() for each replica; step() until it returns true.
 #pragma once

@@ -1,5 +1,5 @@
 // Cluster: reassignments. Only the target replicas and the end of a reassignment are here; the partition's
-// leader carries it out (docs/design/membership-and-doubt.md).
+// leader carries it out (docs/design/consensus.md).
 #include "base/limits.h"
 #include "metadata/cluster.h"
 #include "metadata/placement/replica_lists.h"

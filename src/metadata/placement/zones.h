@@ -1,5 +1,5 @@
 // Zones: the racks of some brokers, and whether a log on these brokers can outlive the loss of any one rack. A value.
-// See docs/design/healing.md.
+// See docs/design/repair.md.
 #pragma once
 
 #include <cstddef>

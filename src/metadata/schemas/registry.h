@@ -1,5 +1,5 @@
 // Registry: the schemas of the cluster, with their subjects, versions and settings. It parses no schema. A part of Cluster,
-// whose copies share the packed texts. See docs/design/schemas.md.
+// whose copies share the packed texts. See docs/design/gateway.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,5 +1,5 @@
 // Quotas: the limits of users and client ids on each broker, and Kafka's precedence among them. Values; the Cluster owns
-// those that apply. See docs/design/quotas.md.
+// those that apply. See docs/design/paths.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // The topic setting queue.partitioners: the rules by which the keys of an ordered queue, or of a topic with an ordered
-// subscription, may be placed. The brokers shorten the list as jobs arrive. See docs/design/intake.md. Pure.
+// subscription, may be placed. The brokers shorten the list as jobs arrive. See docs/design/paths.md. Pure.
 #pragma once
 
 #include "metadata/settings/key_partitioner.h"

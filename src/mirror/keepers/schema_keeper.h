@@ -1,4 +1,4 @@
-// The Companion that copies the schemas of a Kontiki with their ids. See docs/design/schemas.md.
+// The Companion that copies the schemas of a Kontiki with their ids. See docs/design/gateway.md.
 #pragma once
 
 #include <memory>

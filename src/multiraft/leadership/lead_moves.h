@@ -1,5 +1,5 @@
 // LeadMoves: moves leadership away from slow brokers and from the ends of a cut link, as the LinkAdvice says. See
-// docs/design/leadership.md. It has no timer while the links are sound. Owned by the Shard.
+// docs/design/consensus.md. It has no timer while the links are sound. Owned by the Shard.
 #pragma once
 
 #include "env/executor.h"

@@ -1,6 +1,6 @@
 // Contradictions: stops a replica whose leader has other entries in the place of committed ones. Only a majority that
 // has lost data unnoticed elects such a leader, so this replica may have the last copy. It keeps its files and takes no
-// more messages, until the operator gives the entries up. See docs/design/lost-data.md. One of the ShardParts.
+// more messages, until the operator gives the entries up. See docs/design/repair.md. One of the ShardParts.
 #pragma once
 
 #include "multiraft/peers/raft_messages.h"

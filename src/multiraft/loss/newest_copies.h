@@ -1,7 +1,7 @@
 // NewestCopies: after a start from old copies, each log elects its newest copy. Raft alone lets two old copies elect one
 // of them, which then replaces the entries of the third. So a replica takes part in no election until it knows the end of
 // each voter's log. Their requests for votes tell those ends. This class only drops messages, as a network may do.
-// See docs/design/eras.md. One of the ShardParts, if the shard accepts old copies.
+// See docs/design/repair.md. One of the ShardParts, if the shard accepts old copies.
 #pragma once
 
 #include "env/executor.h"

@@ -1,6 +1,6 @@
 // Reminders: a leader remembers how far a follower had acknowledged when their link broke. If the follower comes back
 // with less, the leader sends it a reminder. A follower that lacks the named entry has lost flushed data, and is in
-// doubt. See docs/design/lost-data.md. One of the ShardParts.
+// doubt. See docs/design/repair.md. One of the ShardParts.
 #pragma once
 
 #include "multiraft/replica.h"

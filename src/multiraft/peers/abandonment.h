@@ -1,5 +1,5 @@
 // Abandonment: `kontiki recover` gives the survivors a new cluster id, and retires the folders of the other brokers. Those
-// brokers end when they get the roster of the survivors. See "Abandoned brokers" in docs/design/recovery.md.
+// brokers end when they get the roster of the survivors. See "Abandoned brokers" in docs/design/repair.md.
 #pragma once
 
 #include "multiraft/peers/roster.h"

@@ -1,6 +1,6 @@
 // Admission: decides, by the roster, which process may speak for each broker. That is the registered data folder at its
 // registered address. Another folder or address takes the place only while the holder is silent, and keeps it once it
-// has registered. See "One folder for each broker" in docs/design/membership-and-doubt.md.
+// has registered. See "One folder for each broker" in docs/design/consensus.md.
 //
 // Owned by Node, used on shard 0. It does nothing while there is no roster: the list of seeds decides then.
 #pragma once

@@ -1,6 +1,6 @@
 // Founding: the seeds of a new cluster agree that all of them are new, so that none can have forgotten a
 // vote. Each starts the metadata's replica in doubt. The doubt is named by the data folders of all seeds, and
-// settled when every seed has sent the same name. See "Founding" in docs/design/membership-and-doubt.md.
+// settled when every seed has sent the same name. See "Founding" in docs/design/consensus.md.
 //
 // Owned by Node; runs on shard 0, where the replica is. PeerServer reports peers to it, and Liveness asks it.
 #pragma once

@@ -1,6 +1,6 @@
 // EntryFetcher: gets sound copies of damaged entries from the other members of a log, and gives them to the storage::SegmentRepair. The
 // replica keeps its vote meanwhile. It also answers the requests of the others, and tells the operator of all damage.
-// See docs/design/scrubbing.md. One of the ShardParts.
+// See docs/design/repair.md. One of the ShardParts.
 #pragma once
 
 #include "multiraft/repair/entry_copies.h"

@@ -1,6 +1,6 @@
 // ReplicaRepair: handles replicas whose entries cannot be read, unless the EntryFetcher fetches these. Such a replica tries again,
 // or is set aside and refilled by its peers. It goes on with its readable entries while the peers have no majority without it.
-// See docs/design/membership-and-doubt.md. One of the ShardParts.
+// See docs/design/consensus.md. One of the ShardParts.
 #pragma once
 
 #include "multiraft/replica.h"

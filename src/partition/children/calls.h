@@ -1,6 +1,6 @@
 // Calls: the open calls of a queue's jobs, with the ends of their children so far. A call closes when its step gets a
 // value, or when its parent ends. A plain value, a function of the log; part of Partition.
-// Design: docs/design/child-jobs.md. Encoding: docs/format/child-jobs.md.
+// Design: docs/design/steps.md. Encoding: docs/format/child-jobs.md.
 #pragma once
 
 #include "base/bytes_io.h"

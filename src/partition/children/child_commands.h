@@ -1,5 +1,5 @@
 // The commands of a partition's log for child jobs and for the calls of their parents. Values.
-// Design: docs/design/child-jobs.md. Encoding: docs/format/child-jobs.md.
+// Design: docs/design/steps.md. Encoding: docs/format/child-jobs.md.
 #pragma once
 
 #include "base/slice.h"

@@ -1,7 +1,7 @@
 // Children: the jobs of a queue that a parent has added. It follows the changes of the queue's own group. A child is *open*
 // until its parent has its end, or needs none. Then it is *settled*, and its row only keeps a repeated add out.
 // A plain value, a function of the log; part of Partition.
-// Design: docs/design/child-jobs.md. Encoding: docs/format/child-jobs.md.
+// Design: docs/design/steps.md. Encoding: docs/format/child-jobs.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,4 +1,4 @@
-// Finds followers that would wait for each other for ever. Pure. See docs/design/batches.md.
+// Finds followers that would wait for each other for ever. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "partition/job_batches/job_batches.h"

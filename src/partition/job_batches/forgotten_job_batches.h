@@ -1,5 +1,5 @@
 // ForgottenJobBatches: the names of the batches that a queue has forgotten for room, before any follower has come. A later
-// batch of such a name lacks members. A plain value; part of JobBatches. See docs/design/batches.md.
+// batch of such a name lacks members. A plain value; part of JobBatches. See docs/design/jobs.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,5 +1,5 @@
 // The commands of a partition's log for batches. Values.
-// Design: docs/design/batches.md. Encoding: docs/format/partition-snapshot.md.
+// Design: docs/design/jobs.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
 #include "base/bytes_io.h"

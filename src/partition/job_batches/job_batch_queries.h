@@ -1,4 +1,4 @@
-// Questions about a batch that need a walk over its runs. Pure. See docs/design/batches.md.
+// Questions about a batch that need a walk over its runs. Pure. See docs/design/jobs.md.
 #pragma once
 
 #include "partition/job_batches/job_batches.h"

@@ -1,6 +1,6 @@
 // JobBatches: the batches of a queue, with their members and followers. It follows the changes of the queue's own group.
 // A plain value, a function of the log; part of Partition. It never holds a follower back: the leader's index does that.
-// Design: docs/design/batches.md. Encoding: docs/format/partition-snapshot.md.
+// Design: docs/design/jobs.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
 #include "base/bytes_io.h"

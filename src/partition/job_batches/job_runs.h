@@ -1,5 +1,5 @@
 // JobRuns: the members of all batches in a queue, or their followers, as runs of neighbouring jobs with one state.
-// A plain value; part of JobBatches. See docs/design/batches.md.
+// A plain value; part of JobBatches. See docs/design/jobs.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,6 +1,6 @@
 // TryLog: the tries of the jobs in one partition of a queue. Each replica's host works them out from the commands that it
 // applies, and saves them with the snapshot. No decision rests on them, so replicas may forget different parts. A value.
-// Design: docs/design/job-history.md.
+// Design: docs/design/jobs.md.
 #pragma once
 
 #include "base/bytes_io.h"

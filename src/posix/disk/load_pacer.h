@@ -2,7 +2,7 @@
 // others. While a broker flushes, a load starts with ten parts of pause for one of work, so that a consumer
 // that is a second behind delays no other client. A load that goes on without a break gets shorter pauses
 // every half second, and half of the disk's time in the end. Without flushes there are no pauses
-// (docs/design/memory-and-latency.md).
+// (docs/design/paths.md).
 //
 // rest_us() and worked() belong to the thread that loads; the others may be called from any. Times are
 // microseconds of a clock that never goes back.

@@ -1,6 +1,6 @@
 // JobIndex: which unfinished records of one share group may be handed out now. The window says what has become of each
 // record; the index adds what stands in the records: keys, due times and ends of life. It covers the offsets from the
-// window's start to end() that are not parked. Records without any of these cost no memory. See docs/design/job-index.md.
+// window's start to end() that are not parked. Records without any of these cost no memory. See docs/design/queues.md.
 //
 // Pure; part of Leader, and made anew from the log by each leader. Each function takes the leader's window of the group.
 #pragma once

@@ -1,4 +1,4 @@
-// JobIndex: the priorities of jobs in a group with priorities. See docs/design/priorities.md.
+// JobIndex: the priorities of jobs in a group with priorities. See docs/design/queues.md.
 
 #include "share/index/job_index.h"
 

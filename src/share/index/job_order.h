@@ -24,7 +24,7 @@ struct JobOrder {
 
   bool keeps_order(KeyHash key) const { return is_ordered && key > kKeyless; }
   bool limits_keys() const { return key_concurrency != kNoJobLimit || key_rate != nullptr; }
-  // The jobs of each key stand in a key queue. See docs/design/limits.md.
+  // The jobs of each key stand in a key queue. See docs/design/queues.md.
   bool has_key_queues() const { return is_fair || limits_keys(); }
   bool needs_keys() const { return is_ordered || has_key_queues(); }
   bool needs_all_jobs() const { return is_fair || has_priorities; }  // each has an entry

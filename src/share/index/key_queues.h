@@ -1,5 +1,5 @@
 // KeyQueues: the jobs of each key of one share group, in their order. Only the first job of a key queue may be ready, and
-// only while its key's limits allow a delivery. In a fair group the key queues take turns. See docs/design/limits.md.
+// only while its key's limits allow a delivery. In a fair group the key queues take turns. See docs/design/queues.md.
 //
 // It owns the key queues, their counts of locks, their waits for tokens, their turns, and the list of keys that want
 // their parked jobs back. The jobs themselves belong to the JobIndex, of which it is a part. Pure.

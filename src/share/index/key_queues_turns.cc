@@ -1,4 +1,4 @@
-// KeyQueues: the turns of the keys in a fair group. See docs/design/limits.md.
+// KeyQueues: the turns of the keys in a fair group. See docs/design/queues.md.
 
 #include "share/index/key_queues.h"
 

@@ -1,7 +1,7 @@
 // RateLimit: a token bucket for each key, kept as the time at which it is full again. A bucket holds a tenth of the
 // rate's jobs, and one at least. So any period of the rate has at most 1.1 x jobs deliveries of a key.
 //
-// Pure. Only the leader has it, and it outlives the group's indexes. Times are steady. See docs/design/limits.md.
+// Pure. Only the leader has it, and it outlives the group's indexes. Times are steady. See docs/design/queues.md.
 #pragma once
 
 #include "model/ids.h"

@@ -1,5 +1,5 @@
 // ReadyByPriority: the ready jobs in the memory of a group with priorities, by priority. Pure; part of JobIndex.
-// See docs/design/priorities.md.
+// See docs/design/queues.md.
 #pragma once
 
 #include "model/priority.h"

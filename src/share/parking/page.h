@@ -1,5 +1,5 @@
 // A page is a command in the partition's log with rows for jobs that leave the memory. The state keeps a summary of it.
-// Values. Design: docs/design/waiting-jobs.md. Encoding: docs/format/partition-snapshot.md.
+// Values. Design: docs/design/queues.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -1,5 +1,5 @@
 // Pager: keeps the jobs of one share group in memory within a budget. It parks the others in pages of the log, and brings
-// them back when they are due, when their key is free, or when workers need more. See docs/design/waiting-jobs.md.
+// them back when they are due, when their key is free, or when workers need more. See docs/design/queues.md.
 //
 // Pure; the leader has one beside the group's index. Its owner reads the pages that it asks for. The Leader knows each
 // change that it returns, so the owner must propose that at once, unless it is empty.

@@ -1,4 +1,4 @@
-// Pager: the place of parked jobs among those in memory, in a group with priorities. See docs/design/priorities.md.
+// Pager: the place of parked jobs among those in memory, in a group with priorities. See docs/design/queues.md.
 
 #include "share/parking/pager.h"
 

@@ -1,5 +1,5 @@
 // Parked: the jobs of one share group that stand in pages of the log. It knows their offsets, which rows of each page are
-// live, and a summary of those. A plain value; part of Window. See docs/design/waiting-jobs.md.
+// live, and a summary of those. A plain value; part of Window. See docs/design/queues.md.
 #pragma once
 
 #include "share/offset_bitmap.h"

@@ -1,5 +1,5 @@
 // The values of a Store's calls about held segments: segments below a log's start that stay because the state machine
-// still needs some of their entries. Design: docs/design/held-segments.md.
+// still needs some of their entries. Design: docs/design/storage.md.
 #pragma once
 
 #include "base/slice.h"

@@ -1,6 +1,6 @@
 // Salvage: damage in the write-ahead log costs only the logs that the lost batches touched. These keep their segments
 // and the sound beginning of their tails, and are in doubt. All other logs keep their entries and their votes. A fresh
-// file then restates all logs. docs/design/recovery.md has the reasoning.
+// file then restates all logs. docs/design/repair.md has the reasoning.
 //
 // Blocking, for a store that is not open. Store::open() salvages; `kontiki recover` uses the two halves.
 #pragma once

@@ -1,4 +1,4 @@
-// Scrubber: verifies all files of a store once in each period, at an even pace (docs/design/scrubbing.md). The SegmentRepair gets
+// Scrubber: verifies all files of a store once in each period, at an even pace (docs/design/repair.md). The SegmentRepair gets
 // the damage of segments. The other files are written anew from memory. Owned by the Store, used on its shard.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SegmentRepair: makes damaged segments sound. It surveys what a read, a start or the Scrubber suspects, takes sound copies of the
-// damaged entries, and replaces the segment by a copy with these (docs/design/scrubbing.md). It does not know where the
+// damaged entries, and replaces the segment by a copy with these (docs/design/repair.md). It does not know where the
 // copies come from. Owned by the Store; it works in small steps and never waits for the device.
 #pragma once
 

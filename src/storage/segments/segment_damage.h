@@ -1,5 +1,5 @@
 // The known damage of one segment, and the sound entries that stand in for it until the segment is replaced. Plain data,
-// in memory only: it is found again after a start. See docs/design/scrubbing.md.
+// in memory only: it is found again after a start. See docs/design/repair.md.
 #pragma once
 
 #include "model/entry.h"

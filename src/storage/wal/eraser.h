@@ -1,5 +1,5 @@
 // Eraser: frees the files that all logs share of deleted records. These are the write-ahead log, its spare file and the
-// kept files. Owned by the Store, and used on its shard. Design: docs/design/retention.md.
+// kept files. Owned by the Store, and used on its shard. Design: docs/design/storage.md.
 //
 // A round covers all deletions before its beginning, which is half of the allowed time after the first of them:
 //   1. No file is written over any more, so each next file of the write-ahead log is a new one.

@@ -67,7 +67,7 @@ TEST(QueueState, EachStoredMemberHasOneRow) {
     for (std::string member; members >> member;) listed.insert(member);
   }
   EXPECT_THAT(stored, testing::ContainerEq(listed))
-      << "Carry the new state, and name it in src/kafka_client/mirrors/queue_state.cc. See docs/design/queue-state.md.";
+      << "Carry the new state, and name it in src/kafka_client/mirrors/queue_state.cc. See docs/design/backup.md.";
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Replicas fetch their damaged entries from each other, and keep their votes meanwhile. docs/design/scrubbing.md has the
+// Replicas fetch their damaged entries from each other, and keep their votes meanwhile. docs/design/repair.md has the
 // reasons.
 #include "multiraft/repair/entry_fetcher.h"
 #include "storage/segments/segment_format.h"

@@ -1,5 +1,5 @@
 // Damaged data, and data that is gone: found, never served, never used to vote, and replaced by the peers.
-// docs/design/membership-and-doubt.md has the reasons.
+// docs/design/consensus.md has the reasons.
 #include "unit/multiraft/world.h"
 
 namespace kontiki::multiraft::test {

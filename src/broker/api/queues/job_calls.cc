@@ -1,5 +1,5 @@
 // CallChildren (API key 32090) and DescribeCalls (32091): the children of one job. Both are asked of the partition's
-// leader. See docs/design/child-jobs.md.
+// leader. See docs/design/steps.md.
 
 #include "kafka/messages/job_calls.h"
 

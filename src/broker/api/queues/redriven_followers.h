@@ -1,5 +1,5 @@
 // RedrivenFollowers: finds the letters of followers that a redrive has to keep. Such a follower would lose its condition
-// in another queue, or would wait for ever without its batch. See docs/design/batches.md.
+// in another queue, or would wait for ever without its batch. See docs/design/jobs.md.
 //
 // A part of one redrive request, on its connection's shard.
 #pragma once

@@ -1,5 +1,5 @@
 // RedrivenIds: finds the letters whose unique id an unfinished job has, so that a redrive keeps them. A job that is added
-// between this question and the move wins, and the queue drops the redriven one as a repeat. See docs/design/unique-jobs.md.
+// between this question and the move wins, and the queue drops the redriven one as a repeat. See docs/design/jobs.md.
 //
 // A part of one redrive request, on its connection's shard.
 #pragma once

@@ -1,6 +1,6 @@
 // Pipeline: notices that the Produce requests of a throttled connection may have waited in the socket for nearly as long as
 // their client's timeout. The client would then repeat requests that the broker still writes. So the broker first sends
-// all of them back with an error that the client retries. See docs/design/quotas.md.
+// all of them back with an error that the client retries. See docs/design/paths.md.
 //
 // A value, part of the connection's Throttle. Times are monotonic.
 #pragma once

@@ -1,6 +1,6 @@
 // QuotaBudgets: the token buckets of all clients with a quota. Each shard has a copy of each bucket, and tells the other
 // shards what its connections have spent. So a quota holds for the whole broker, and a debt outlives the connection that
-// made it. Owned by the ShardBroker, used on its shard. See docs/design/quotas.md.
+// made it. Owned by the ShardBroker, used on its shard. See docs/design/paths.md.
 //
 // Bounded by kBudgetsMax: beyond it, new clients share one budget of each kind.
 #pragma once

@@ -1,5 +1,5 @@
 // Throttle: decides how long the next request of one connection waits for its client's quotas. The Connection does the
-// waiting, and within_quota.h changes the request and its answer. See docs/design/quotas.md.
+// waiting, and within_quota.h changes the request and its answer. See docs/design/paths.md.
 //
 // Shared between the Connection and the answers under way; used only on their shard.
 #pragma once

@@ -3,7 +3,7 @@
 // visited only if their answers may be different now.
 //
 // Another thread loads records that only the disk has. The fetch waits for them only if it has nothing else to return
-// (docs/design/memory-and-latency.md). An answer without records says that there are none: until a partition's leader
+// (docs/design/paths.md). An answer without records says that there are none: until a partition's leader
 // knows that, and until there is memory for those that there are, the fetch waits, also when its time is up. Owned by
 // the ShardBroker of the connection, used only there.
 #pragma once

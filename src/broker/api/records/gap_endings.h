@@ -1,6 +1,6 @@
 // A Fetch of version 10 or lower may come from kafka-python 2.0 or kafka-go. These hand a transaction marker to the application
 // as a message, and fail on Kafka's answer, a lone batch without records. So such a fetch passes a gap at the log's end in
-// other ways. Pure functions. See docs/design/reading.md.
+// other ways. Pure functions. See docs/design/paths.md.
 #pragma once
 
 #include "broker/replicas/partition_reader.h"

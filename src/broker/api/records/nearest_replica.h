@@ -1,4 +1,4 @@
-// The replica that answers a consumer with `client.rack` (KIP-392; docs/design/nearest-replica.md). The leader sends
+// The replica that answers a consumer with `client.rack` (KIP-392; docs/design/paths.md). The leader sends
 // the consumer to a follower in its rack, and a follower that cannot answer sends it back. Runs on the partition's shard.
 #pragma once
 

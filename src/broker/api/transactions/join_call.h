@@ -1,5 +1,5 @@
 // JoinTransactionCall: a participant asks a transaction's coordinator for the beginning, because a producer has
-// sent it records or offsets. See docs/design/transactions.md.
+// sent it records or offsets. See docs/design/groups.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

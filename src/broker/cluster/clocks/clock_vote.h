@@ -1,4 +1,4 @@
-// The rule by which a broker finds the majority's time among the brokers' clocks. See docs/design/clocks.md.
+// The rule by which a broker finds the majority's time among the brokers' clocks. See docs/design/consensus.md.
 // An offset is a wall clock minus this broker's steady clock, in ms.
 #pragma once
 

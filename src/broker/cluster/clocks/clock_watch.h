@@ -1,5 +1,5 @@
 // ClockWatch: compares this broker's clock with those of the brokers that it hears, and sets the ClusterClock by the
-// result. It raises the finding of a wrong clock, and keeps the due time in the data folder. See docs/design/clocks.md.
+// result. It raises the finding of a wrong clock, and keeps the due time in the data folder. See docs/design/consensus.md.
 // Owned by the Broker, used on shard 0.
 #pragma once
 

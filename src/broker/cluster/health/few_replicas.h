@@ -1,5 +1,5 @@
 // The finding about partitions that a grown cluster still has on its first brokers only. Pure functions. See
-// docs/design/healing.md.
+// docs/design/repair.md.
 #pragma once
 
 #include "broker/cluster/health/reported_finding.h"

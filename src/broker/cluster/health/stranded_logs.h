@@ -1,6 +1,6 @@
 // StrandedLogs: finds the partitions that cannot elect a leader, because too many of their copies have lost data. Kafka's
 // clients wait in silence while a partition has no leader. So Metadata sends them to the broker of such a copy, which
-// answers with an error (docs/design/lost-data.md). Owned by the Broker, used on shard 0.
+// answers with an error (docs/design/repair.md). Owned by the Broker, used on shard 0.
 #pragma once
 
 #include "model/ids.h"

@@ -1,6 +1,6 @@
 // LinkMeter: measures this broker's links to the other brokers, and decides which are slow. Late probes alone decide
 // nothing, since all links are late when all brokers are overloaded. A trial must show that another link is many times
-// as fast. See docs/design/leadership.md.
+// as fast. See docs/design/consensus.md.
 //
 // Owned by the LinkWatch, used on shard 0. It probes only while the cluster has clients, or a link is slow.
 #pragma once

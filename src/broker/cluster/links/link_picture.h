@@ -1,5 +1,5 @@
 // LinkPicture: joins the state of this broker's links with what the other brokers say of theirs, and concludes which
-// links are cut and which broker is sick. See docs/design/leadership.md. It has no clock and sends nothing. Owned by the
+// links are cut and which broker is sick. See docs/design/consensus.md. It has no clock and sends nothing. Owned by the
 // LinkWatch.
 #pragma once
 

@@ -1,6 +1,6 @@
 // LinkWatch: keeps the cluster serving while links between brokers are cut or slow. It exchanges the state of the links
 // with the other brokers while one is not sound, passes the advice of the LinkPicture on to the shards, and says when
-// this broker is not ready. See docs/design/leadership.md.
+// this broker is not ready. See docs/design/consensus.md.
 //
 // Owned by the Broker, used on shard 0.
 #pragma once

@@ -1,6 +1,6 @@
 // Healer: while this broker leads the metadata, it replaces the replicas of lost brokers, balances the others, and marks
 // brokers as gone. metadata::Healing decides; this class brings it the facts, and submits and reports its decisions.
-// Owned by the Broker, used on shard 0. See docs/design/healing.md.
+// Owned by the Broker, used on shard 0. See docs/design/repair.md.
 #pragma once
 
 #include "broker/shard/metrics.h"

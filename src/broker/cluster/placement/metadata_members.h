@@ -1,5 +1,5 @@
 // The voters of the metadata: as many as the cluster had seeds, and at least three if it has so many brokers. The vote
-// of a broker that is lost, drained or removed goes to another one. See docs/design/membership-and-doubt.md.
+// of a broker that is lost, drained or removed goes to another one. See docs/design/consensus.md.
 #pragma once
 
 #include "model/configuration.h"

@@ -1,7 +1,7 @@
 // Reassigner: moves the partitions that this shard leads to their target replicas in the metadata, and
 // reports the end of each reassignment. Every leader does it for its partitions, so the next leader
 // continues, and only the metadata and the group's log have to remember anything
-// (docs/design/membership-and-doubt.md).
+// (docs/design/consensus.md).
 //
 // Owned by the ShardBroker, used only on its shard. Costs nothing while nothing is reassigned.
 #pragma once

@@ -1,6 +1,6 @@
 // CallChecks: asks the children's leaders whether they have the children for which parents wait, and wakes a parent
 // that lacks one. It also tells them of closed calls. A message that is lost needs no repeat, since the next minute
-// brings the same. See docs/design/child-jobs.md.
+// brings the same. See docs/design/steps.md.
 //
 // A part of the ShareHost.
 #pragma once

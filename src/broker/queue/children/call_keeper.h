@@ -1,6 +1,6 @@
 // CallKeeper: commits the ends that the children's leaders report, and gives a call's step its value when all children
 // have ended or its time is over. It finds those calls in the applied state, so a new leader misses none.
-// See docs/design/child-jobs.md.
+// See docs/design/steps.md.
 //
 // A part of the ShareHost.
 #pragma once

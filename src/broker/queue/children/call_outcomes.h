@@ -1,4 +1,4 @@
-// The ways between an open call and the value of its step. Pure. See docs/design/child-jobs.md.
+// The ways between an open call and the value of its step. Pure. See docs/design/steps.md.
 #pragma once
 
 #include "model/child_jobs.h"

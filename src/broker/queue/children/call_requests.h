@@ -1,5 +1,5 @@
 // CallRequests: opens the call of a worker that holds the parent, and tells it which children it has to add.
-// See docs/design/child-jobs.md.
+// See docs/design/steps.md.
 //
 // A part of the ShareHost.
 #pragma once

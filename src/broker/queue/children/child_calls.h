@@ -1,5 +1,5 @@
 // The peer calls between the partition of a parent and the partition of its children. Each is safe to repeat.
-// They need feature level 13, as calls do. See docs/design/child-jobs.md.
+// They need feature level 13, as calls do. See docs/design/steps.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

@@ -1,5 +1,5 @@
 // The ends of children, as their leader reads them for a report, and the command that follows the parent's answer.
-// See docs/design/child-jobs.md.
+// See docs/design/steps.md.
 #pragma once
 
 #include "broker/queue/steps/steps_reader.h"

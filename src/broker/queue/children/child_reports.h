@@ -1,6 +1,6 @@
 // ChildReports: reports the ends of this partition's children to their parents' leaders, and carries out the answers.
 // It settles the children whose ends a parent has, and cancels those of closed calls. Each partition of parents has one
-// round at a time, which takes all that has come up since the last. See docs/design/child-jobs.md.
+// round at a time, which takes all that has come up since the last. See docs/design/steps.md.
 //
 // A part of the ShareHost.
 #pragma once

@@ -1,6 +1,6 @@
 // RecordMover: the leader of a partition moves due records, dead letters, results and letters that are sent back to other
 // partitions, exactly once. It commits a plan, has the target commit the plan's batch, and commits the plan's end. The next leader repeats the
-// open plans, and the target drops repeats. See docs/design/moving-records.md.
+// open plans, and the target drops repeats. See docs/design/queues.md.
 //
 // Owned by Queues from the first record to be moved until the lead ends. Used only on its shard.
 #pragma once

@@ -1,5 +1,5 @@
 // PlannedTimes: which planned time of a schedule gets the next job, and the clock by which that is due. Owned by the
-// Scheduler, used on its shard. See docs/design/schedules.md.
+// Scheduler, used on its shard. See docs/design/jobs.md.
 #pragma once
 
 #include "base/result.h"

@@ -1,5 +1,5 @@
 // Scheduler: makes the jobs of the schedules whose partitions this shard leads. Owned by Queues, used on its shard. All
-// calls may come while a log applies, unless they say otherwise. See docs/design/schedules.md.
+// calls may come while a log applies, unless they say otherwise. See docs/design/jobs.md.
 #pragma once
 
 #include "broker/queue/schedules/planned_times.h"

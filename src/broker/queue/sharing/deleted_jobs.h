@@ -1,6 +1,6 @@
 // DeletedJobs: carries out a trim or a purge once the dead letters and results below its end have moved. It reports the
 // unfinished records below the log's start as lost. It finishes them soon, so that the next leader does not report them again.
-// See docs/design/moving-records.md.
+// See docs/design/queues.md.
 //
 // A part of the ShareHost.
 #pragma once

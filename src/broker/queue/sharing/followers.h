@@ -1,5 +1,5 @@
 // Followers: decides the followers of each batch that has no unfinished member. It releases them, makes dead letters of
-// them, or cancels them. See docs/design/batches.md.
+// them, or cancels them. See docs/design/jobs.md.
 //
 // A part of the ShareHost.
 #pragma once

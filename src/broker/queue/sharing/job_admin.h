@@ -1,5 +1,5 @@
 // JobAdmin: an operator cancels, runs or releases single jobs, and a restore sets their tries and back-offs.
-// See docs/design/jobs-by-id.md.
+// See docs/design/jobs.md.
 //
 // A part of the ShareHost.
 #pragma once

@@ -1,5 +1,5 @@
 // JobReports: the results and the progress that come with the verdicts of a queue's own group. It bounds the results that
-// wait for their topic. See docs/design/results.md.
+// wait for their topic. See docs/design/jobs.md.
 //
 // A part of the ShareHost.
 #pragma once

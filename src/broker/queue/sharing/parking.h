@@ -1,4 +1,4 @@
-// Parking: reads pages for each group's pager, and proposes the pager's changes. See docs/design/waiting-jobs.md.
+// Parking: reads pages for each group's pager, and proposes the pager's changes. See docs/design/queues.md.
 // It sets the timer `tend` if it has more to do, and `wake_up` if it waits for the disk.
 //
 // A part of the ShareHost.

@@ -1,5 +1,5 @@
 // QueueLimits: the limits of a whole queue, and the tokens that an acquisition takes. The group's index keeps the limits
-// of keys. See docs/design/limits.md.
+// of keys. See docs/design/queues.md.
 //
 // A part of the ShareHost.
 #pragma once

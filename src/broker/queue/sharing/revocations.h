@@ -1,4 +1,4 @@
-// Revocations: the jobs that are cancelled while a member may still hold them. See docs/design/jobs-by-id.md.
+// Revocations: the jobs that are cancelled while a member may still hold them. See docs/design/jobs.md.
 //
 // A part of the ShareHost.
 #pragma once

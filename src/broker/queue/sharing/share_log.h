@@ -1,5 +1,5 @@
 // ShareLog: the only way of a share group's change into the partition's log. It keeps the state after all proposed changes,
-// on which the next decision rests, and answers when a change is applied. See docs/design/share-groups.md.
+// on which the next decision rests, and answers when a change is applied. See docs/design/queues.md.
 //
 // A part of the ShareHost.
 #pragma once

@@ -1,6 +1,6 @@
 // TryMeter: counts and times the tries of a subscription, or of a queue's own group by the name of their jobs.
 // It writes nothing to the log.
-// See docs/design/console.md.
+// See docs/design/gateway.md.
 //
 // A part of the JobJournal.
 #pragma once

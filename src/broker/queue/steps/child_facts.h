@@ -1,5 +1,5 @@
 // The open calls of parents and the rows of children as facts. A row's text has no offset of its own partition, so a
-// restore can move it. Pure. See docs/design/queue-state.md.
+// restore can move it. Pure. See docs/design/backup.md.
 #pragma once
 
 #include "kafka/messages/job_facts.h"

@@ -1,5 +1,5 @@
 // The steps of jobs as facts. The state has only their places, so both directions may have to read the log.
-// Everything runs on the partition's shard. See docs/design/queue-state.md.
+// Everything runs on the partition's shard. See docs/design/backup.md.
 #pragma once
 
 #include "kafka/messages/job_facts.h"
