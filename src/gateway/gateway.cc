@@ -31,7 +31,7 @@ constexpr std::int64_t kLastAnswersUs = 20 * kSecondUs;  // Kubernetes kills aft
 
 Answer answer_to(const Call& call, const Problem& problem) {
   if (sqs::is_request(call.request)) return sqs::refusal(call, problem);
-  Answer answer(problem_json(problem), static_cast<http::Status>(problem.status()));
+  Answer answer(call.problem_json(problem), static_cast<http::Status>(problem.status()));
   // The console has its own form, and the browser must not show its dialog.
   if (problem.code == Code::kNotLoggedIn && call.services.options.check_token &&
       sasl::bearer_token(call.request.field("authorization").value_or("")))
@@ -58,7 +58,7 @@ void log_change(const Call& call, const Outcome<Answer>& outcome) {
 
 // The last line of a stream says why it ends early.
 Slice last_line(const Call& call, const Problem& problem) {
-  const std::string text = json_text(problem_json(problem));
+  const std::string text = json_text(call.problem_json(problem));
   return Slice::copy_of(call.accepts("text/event-stream") ? fmt::format("event: error\ndata: {}\n\n", text)
                                                           : text + "\n");
 }
@@ -105,6 +105,7 @@ class Gateway::Parts {
     add_mirror_routes(routes_);
     add_queue_admin_routes(routes_);
     add_named_queue_routes(routes_);
+    add_ensure_routes(routes_);
     add_job_routes(routes_);
     add_batch_routes(routes_);
     add_subject_routes(routes_);

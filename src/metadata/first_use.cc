@@ -63,8 +63,8 @@ std::optional<std::string> check_first_use(const QueueRules& rules, std::size_t 
   auto refusal = check_first_use(rules, partitions, feature);
   if (refusal || has_feature(rules, feature) || level >= kLevelOfFirstUse) return refusal;
   const FeatureRow& row = row_of_feature(feature);
-  return fmt::format("{} need a setting until all brokers are upgraded: set the queue's {} to {}", row.name,
-                     row.setting, row.value);
+  return fmt::format("{} need a setting of this queue until all brokers are upgraded: set its {} to {}",
+                     row.name, row.setting, row.value);
 }
 
 void add_first_use(const Topic& queue, QueueFeature feature, SetTopicConfigs& change) {

@@ -42,7 +42,7 @@ class TopicMadeAnew(Column):
             way.finish()
         except Refused as refused:
             self.assertFalse(way.waits_for_assignment, refused)
-            self.assertRegex(str(refused), "does not exist|created again")
+            self.assertRegex(str(refused), "does not exist|created again|was deleted")
         way.verify()
 
     def test_with_a_stopped_reader_and_with_an_open_one(self):

@@ -72,7 +72,8 @@ void copy_standing(share::Standing standing, ListedJob& job) {
   job.lock_ends_ms = standing.lock_ends_ms;
   job.last_error = std::move(standing.error);
   if (standing.has_dropped_result && standing.end == share::JobNotes::End::kAccepted)
-    job.result_error = "The queue has dropped the job's result, because its results_ms was 0.";
+    job.result_error =
+        "The queue has dropped the job's result, because its results_ms was 0. With a longer time, it keeps those of later jobs.";
 }
 
 void copy_history(const JobHistory& history, bool is_whole, ListedJob& job) {

@@ -23,6 +23,7 @@ void add_queue_admin_routes(Routes& routes);
 void add_schedule_routes(Routes& routes);
 void add_letter_routes(Routes& routes);
 void add_named_queue_routes(Routes& routes);
+void add_ensure_routes(Routes& routes);
 void add_job_routes(Routes& routes);
 void add_batch_routes(Routes& routes);
 

@@ -1,8 +1,8 @@
 // Queues: their list and counts; making, changing, purging, pausing and deleting them.
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/queue_changes.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/warned.h"
-#include "kafka_client/jobs/key_order.h"
 #include "kafka_client/jobs/queue_json.h"
 
 #include <fmt/format.h>
@@ -12,18 +12,6 @@
 
 namespace kontiki::gateway {
 namespace {
-
-std::string queue_change_fields() {
-  return kafka_client::queue_rule_fields() + " partitions settings";
-}
-
-kafka_client::QueueChange queue_change_in(const json::value& body, const JsonFields& fields) {
-  kafka_client::QueueChange change{.rules = kafka_client::queue_rules_in(body.get_object(), fields)};
-  if (body.get_object().contains("partitions"))
-    change.partitions = static_cast<std::int32_t>(fields.number("partitions", 1, INT32_MAX));
-  if (fields.has("settings")) change.settings = settings_in(fields);
-  return change;
-}
 
 Task<Answer> list_queues(Call& call) {
   const Page wanted = co_await Page::of(call);
@@ -48,38 +36,25 @@ Task<Answer> show_queue(Call& call) {
   co_return Answer(kafka_client::queue_json(report));
 }
 
-Task<Answer> make_queue(Call& call) {
-  const std::string known = "name adopt replication_factor " + queue_change_fields();
+Task<Answer> post_queue(Call& call) {
+  const std::string known = "name " + new_queue_fields();
   const json::value body = co_await call.json_body(known);
   std::string error;
-  const JsonFields fields(body, error);
-  kafka_client::NewQueue wanted;
-  wanted.name = fields.text("name");
-  wanted.adopts = fields.flag("adopt");
-  wanted.change = queue_change_in(body, fields);
-  if (fields.has("replication_factor"))
-    wanted.replication_factor = static_cast<std::int16_t>(fields.number("replication_factor", 1, INT16_MAX));
+  const std::string name(JsonFields(body, error).text("name"));
   co_await check_body(error);
+  const kafka_client::NewQueue wanted = co_await new_queue_in(body, name);
   call.change = json_text(body);
-  const std::string warning = co_await kafka_client::new_queue_warning(*call.client, wanted);
-  const kafka_client::Queue queue = co_await kafka_client::create_queue(*call.client, wanted);
-  co_return Answer(warned(kafka_client::queue_json(queue), warning));
+  const ChangedQueue made = co_await make_queue(*call.client, wanted);
+  co_return Answer(warned(kafka_client::queue_json(made.queue), made.warning));
 }
 
-Task<Answer> change_queue(Call& call) {
+Task<Answer> patch_queue(Call& call) {
   const std::string known = queue_change_fields();
   const json::value body = co_await call.json_body(known);
-  std::string error;
-  const kafka_client::QueueChange change = queue_change_in(body, JsonFields(body, error));
-  co_await check_body(error);
+  const kafka_client::QueueChange change = co_await queue_change_in(body);
   call.change = json_text(body);
-  const SettingChanges settings = co_await kafka_client::settings_of(change);
-  std::string warning = co_await kafka_client::guard_key_order(*call.client, call.arguments[0], settings);
-  const std::string of_fifo = co_await kafka_client::fifo_warning(*call.client, call.arguments[0], settings);
-  warning += (warning.empty() || of_fifo.empty() ? "" : " ") + of_fifo;
-  const kafka_client::Queue queue =
-      co_await kafka_client::alter_queue(*call.client, call.arguments[0], change);
-  co_return Answer(warned(kafka_client::queue_json(queue), warning));
+  const ChangedQueue changed = co_await change_queue(*call.client, call.arguments[0], change);
+  co_return Answer(warned(kafka_client::queue_json(changed.queue), changed.warning));
 }
 
 Task<Answer> pause_queue(Call& call, bool is_paused) {
@@ -106,9 +81,9 @@ Task<Answer> remove_queue(Call& call) {
 
 void add_named_queue_routes(Routes& routes) {
   routes.add({"GET", "/api/queues", Effect::kReads, "filter skip limit sort", list_queues});
-  routes.add({"POST", "/api/queues", Effect::kChanges, "", make_queue});
+  routes.add({"POST", "/api/queues", Effect::kChanges, "", post_queue});
   routes.add({"GET", "/api/queues/{}", Effect::kReads, "", show_queue});
-  routes.add({"PATCH", "/api/queues/{}", Effect::kChanges, "", change_queue});
+  routes.add({"PATCH", "/api/queues/{}", Effect::kChanges, "", patch_queue});
   routes.add({"DELETE", "/api/queues/{}", Effect::kChanges, "force", remove_queue});
   routes.add({"POST", "/api/queues/{}/purge", Effect::kChanges, "", empty_queue});
   routes.add({"POST", "/api/queues/{}/pause", Effect::kChanges, "",

@@ -88,6 +88,18 @@ Task<Answer> change_one_schedule(Call& call, std::string_view action) {
   co_return Answer(kafka_client::schedule_json(changed));
 }
 
+Task<Answer> delete_one_schedule(Call& call) {
+  if (const std::optional<std::string> queue = call.parameter("queue")) {
+    const kafka_client::Schedule found =
+        co_await kafka_client::find_schedule(*call.client, call.arguments[0]);
+    if (found.queue != *queue)
+      co_await refuse(Code::kConflict,
+                      fmt::format("The schedule '{}' belongs to the queue '{}', not to '{}'.",
+                                  call.arguments[0], found.queue, *queue));
+  }
+  co_return co_await change_one_schedule(call, ScheduleChange::kDelete);
+}
+
 Task<Answer> run_one_schedule(Call& call) {
   co_await call.json_body("");
   const kafka_client::Schedule schedule =
@@ -105,8 +117,7 @@ void add_schedule_routes(Routes& routes) {
               [](Call& call) { return define_one_schedule(call, ScheduleChange::kReplace); }});
   routes.add({"POST", "/api/schedules/{}/run", Effect::kChanges, "", run_one_schedule});
   routes.add({"GET", "/api/schedules/{}", Effect::kReads, "", show_one_schedule});
-  routes.add({"DELETE", "/api/schedules/{}", Effect::kChanges, "",
-              [](Call& call) { return change_one_schedule(call, ScheduleChange::kDelete); }});
+  routes.add({"DELETE", "/api/schedules/{}", Effect::kChanges, "queue", delete_one_schedule});
   routes.add({"POST", "/api/schedules/{}/pause", Effect::kChanges, "",
               [](Call& call) { return change_one_schedule(call, ScheduleChange::kPause); }});
   routes.add({"POST", "/api/schedules/{}/resume", Effect::kChanges, "",

@@ -139,6 +139,12 @@ Task<Answer> show_subscription(Call& call) {
     co_await refuse(
         Code::kNotFound,
         fmt::format("There is no subscription '{}', or this user may not describe its group.", name.group));
+  if (!found->counts)
+    co_await refuse(
+        Code::kUnavailable,
+        fmt::format("The subscription '{}' cannot be looked up, because a leader of its topic does not "
+                    "answer. Try again.",
+                    name.group));
   co_return Answer(kafka_client::subscription_json(*found));
 }
 

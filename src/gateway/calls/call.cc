@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "cli/suggestion.h"
 #include "gateway/calls/commons.h"
+#include "gateway/calls/library_advice.h"
 #include "gateway/calls/library_version.h"
 #include "kafka/field.h"
 #include "sasl/crypto.h"
@@ -203,6 +204,10 @@ Outcome<bool> Call::flag(std::string_view name) const {
   const std::string text = parameter(name).value_or("false");
   if (text == "true" || text == "false") return text == "true";
   return refuse(Code::kBadRequest, fmt::format("\"{}\" must be true or false, not '{}'.", name, text));
+}
+
+json::object Call::problem_json(const Problem& problem) const {
+  return gateway::problem_json(in_library_terms(problem, request.field("user-agent").value_or("")));
 }
 
 bool Call::accepts(std::string_view media_type) const {

@@ -86,9 +86,10 @@ class Call {
                                std::int64_t high) const;
   Outcome<std::int64_t> partition_argument(std::size_t index) const;
   Outcome<bool> flag(std::string_view name) const;
-  bool accepts(std::string_view media_type) const;  // the header names it
-  std::string media_type() const;                   // of the body, in small letters and without parameters
-  bool is_https() const;                            // for the client, which may be behind a proxy
+  json::object problem_json(const Problem& problem) const;  // in the words of the client's library
+  bool accepts(std::string_view media_type) const;          // the header names it
+  std::string media_type() const;  // of the body, in small letters and without parameters
+  bool is_https() const;           // for the client, which may be behind a proxy
   // "http://host:port/prefix", as the client reaches this port. Every URL in an answer begins with it.
   std::string base_url() const;
 

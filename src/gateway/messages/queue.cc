@@ -151,9 +151,9 @@ Task<Answer> take(Call& call, kafka_client::Takers& takers) {
 // ---- settling -------------------------------------------------------------------------------------------
 
 // It has the fields and the status of the Problem, if there is one.
-Answer answer_with(const VerdictReport& report, const std::optional<Problem>& problem) {
+Answer answer_with(const Call& call, const VerdictReport& report, const std::optional<Problem>& problem) {
   if (!problem) return Answer::of_text("{" + report.fields + "}");
-  std::string text = json_text(problem_json(*problem));
+  std::string text = json_text(call.problem_json(*problem));
   text.back() = ',';
   Answer answer = Answer::of_text(text + report.fields + "}");
   answer.response.status = static_cast<http::Status>(problem->status());
@@ -173,8 +173,8 @@ Task<Answer> settle_receipts(Call& call, kafka_client::Takers& takers, Verdict::
   const kafka_client::QueueName queue{call.arguments[0], call.arguments[1]};
   const Task<kafka_client::Rulings> settling = takers.settle(call.client, queue, verdicts);
   const kafka_client::Rulings rulings = co_await settling;
-  const VerdictReport report(verdicts, rulings);
-  co_return answer_with(report, report.worst);
+  const VerdictReport report(call, verdicts, rulings);
+  co_return answer_with(call, report, report.worst);
 }
 
 // Messages that are locked must reach the worker, so an answer with messages has the status 200.
@@ -186,12 +186,12 @@ Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers) {
   const Task<kafka_client::Settled> settling =
       takers.settle_and_take(call.client, wanted.queues.front().name, verdicts, wanted);
   kafka_client::Settled settled = co_await settling;
-  const VerdictReport report(verdicts, settled.rulings);
-  if (!settled.taken) co_return answer_with(report, settled.taken.error());
+  const VerdictReport report(call, verdicts, settled.rulings);
+  if (!settled.taken) co_return answer_with(call, report, settled.taken.error());
   if (is_cut_short && verdicts.empty() && settled.taken->is_empty())
-    co_return answer_with(report, call.too_many_waits());
+    co_return answer_with(call, report, call.too_many_waits());
   if (!settled.taken->has_more() && report.worst && report.worst->passes())
-    co_return answer_with(report, report.worst);
+    co_return answer_with(call, report, report.worst);
   const Task<Answer> answering =
       hand_out(call, takers, wanted.queues.front().name, *settled.taken, report.fields);
   co_return co_await answering;

@@ -253,7 +253,8 @@ Outcome<std::vector<Verdict>> named_verdicts_of(const Call& call) {
   return verdicts;
 }
 
-VerdictReport::VerdictReport(const std::vector<Verdict>& verdicts, const kafka_client::Rulings& rulings) {
+VerdictReport::VerdictReport(const Call& call, const std::vector<Verdict>& verdicts,
+                             const kafka_client::Rulings& rulings) {
   json::array failed, problems, cancelled;
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
     const Outcome<> outcome = rulings[i] ? kafka_client::check(*rulings[i]) : unexpected(rulings[i].error());
@@ -262,7 +263,7 @@ VerdictReport::VerdictReport(const std::vector<Verdict>& verdicts, const kafka_c
     if (outcome) continue;
     if (!worst || (outcome.error().passes() && !worst->passes())) worst = outcome.error();
     failed.emplace_back(verdicts[i].receipt.text());
-    problems.emplace_back(problem_json(outcome.error()));
+    problems.emplace_back(call.problem_json(outcome.error()));
   }
   fields = R"("done":)" + std::to_string(verdicts.size() - failed.size()) + R"(,"failed":)";
   fields += worst ? json_text(failed) + R"(,"problems":)" + json_text(problems) : "[]";

@@ -27,7 +27,8 @@ Task<std::vector<kafka_client::Verdict>> verdicts_of(Call& call, kafka_client::V
 Outcome<std::vector<kafka_client::Verdict>> named_verdicts_of(const Call& call);
 
 struct VerdictReport {
-  VerdictReport(const std::vector<kafka_client::Verdict>& verdicts, const kafka_client::Rulings& rulings);
+  VerdictReport(const Call& call, const std::vector<kafka_client::Verdict>& verdicts,
+                const kafka_client::Rulings& rulings);
   // `done`, `failed`, and `problems` if there are any, without braces around them.
   std::string fields;
   std::optional<Problem> worst;  // one that passes, if a repeat can help any receipt

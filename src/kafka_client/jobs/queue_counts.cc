@@ -220,9 +220,14 @@ Task<QueueReport> describe_queue(Client& client, const std::string& name) {
   QueueReport report;
   report.queue = co_await find_queue(client, name);
   report.counts = co_await count_jobs(client, report.queue);
-  const auto reading = read_settings(client, client.home(), SettingsOf::kTopic, name);
+  co_await read_retention(client, report);
+  co_return report;
+}
+
+Task<> read_retention(Client& client, QueueReport& report) {
+  const auto reading = read_settings(client, client.home(), SettingsOf::kTopic, report.queue.name);
   auto read = co_await attempt(reading);
-  if (!read && read.error().code == Code::kForbidden) co_return report;
+  if (!read && read.error().code == Code::kForbidden) co_return;
   const std::vector<Setting> settings = co_await std::move(read);
   metadata::Configs configs;
   for (const Setting& setting : settings) configs[setting.name] = setting.value.value_or("");
@@ -233,7 +238,6 @@ Task<QueueReport> describe_queue(Client& client, const std::string& name) {
     report.unfinished_ms = applied.retention_ms;
     report.unfinished_bytes = applied.retention_bytes;
   }
-  co_return report;
 }
 
 Task<std::int64_t> purge_queue(Client& client, const std::string& name) {

@@ -99,6 +99,8 @@ struct QueueReport {
   std::int64_t unfinished_bytes = -1;
 };
 Task<QueueReport> describe_queue(Client& client, const std::string& name);
+// Fills in the times and the size for `report.queue`, and counts no jobs.
+Task<> read_retention(Client& client, QueueReport& report);
 
 // Deletes the ready, locked and waiting jobs, and returns their number. Dead letters stay.
 Task<std::int64_t> purge_queue(Client& client, const std::string& name);

@@ -14,7 +14,7 @@ namespace kontiki::kafka_client {
 
 struct Subscription {
   std::string topic = {};
-  // None: a leader does not answer.
+  // None: a leader does not answer. Then it is also unknown whether a group that nobody has listed exists.
   std::optional<JobCounts> counts = {};
 };
 
