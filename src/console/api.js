@@ -7,7 +7,17 @@ const ANSWER_MS_MAX = 40_000;
 const LINE_CHARACTERS_MAX = 32 << 20;
 
 /** The broker's last answer about this browser. @type {Session} */
-export const session = { user: null, needs_login: false, token: null, read_only: false, broker: 0, version: "" };
+export const session = {
+  user: null,
+  name: null,
+  groups: [],
+  provider: null,
+  needs_login: false,
+  token: null,
+  read_only: false,
+  broker: 0,
+  version: "",
+};
 
 /** The changes that the rules allow this user on the open page. Null: all. @type {{may: Rights["may"] | null}} */
 export const rights = { may: null };

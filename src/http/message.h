@@ -18,6 +18,7 @@ namespace kontiki::http {
   S(200, kOk, "OK")                                        \
   S(201, kCreated, "Created")                              \
   S(204, kNoContent, "No Content")                         \
+  S(303, kSeeOther, "See Other")                           \
   S(304, kNotModified, "Not Modified")                     \
   S(400, kBadRequest, "Bad Request")                       \
   S(401, kUnauthorized, "Unauthorized")                    \

@@ -51,6 +51,8 @@ inline constexpr std::uint32_t kLevelOfPrefetch = 13;
 inline constexpr std::uint32_t kLevelOfSteps = 13;
 // A job calls child jobs, and waits for their ends.
 inline constexpr std::uint32_t kLevelOfChildJobs = 13;
+// A session of the console may be one of an identity provider, with groups and an end.
+inline constexpr std::uint32_t kLevelOfSignIn = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

@@ -102,7 +102,7 @@ Checked check_signature(const Jwt& jwt, const KeySet& keys) {
 
 Checked check_audience(const boost::json::object& claims, const TokenRules& rules) {
   const boost::json::value* claim = claim_at(claims, rules.audience_claim);
-  if (claim == nullptr && rules.audience_claim == "aud" && claims.contains("client_id"))
+  if (claim == nullptr && rules.audience_claim == "aud" && !rules.nonce && claims.contains("client_id"))
     return bad_token(
         "the token names no audience; for tokens like Cognito's, start the broker with "
         "--oauth-audience-claim client_id");
@@ -151,13 +151,32 @@ Result<Names, TokenError> groups_in(const boost::json::object& claims, const std
   return std::move(*groups);
 }
 
+// OpenID Connect Core 1.0, section 3.1.3.7.
+Checked check_login(const boost::json::object& claims, const TokenRules& rules, Token& into) {
+  if (text_in(claims, "nonce") != rules.nonce) return bad_token("the token lacks the nonce of this login");
+  if (const std::string_view party = text_in(claims, "azp");
+      claims.contains("azp") && !std::ranges::contains(rules.audiences, party))
+    return bad_token("the token was issued to the client {}, and the broker takes {}", shown(party),
+                     rules.audiences);
+  // Cognito writes the value as a string.
+  const boost::json::value* verified = claims.if_contains("email_verified");
+  if (rules.user_claim == "email" && verified != nullptr &&
+      (*verified == boost::json::value(false) || *verified == boost::json::value("false")))
+    return bad_token("the provider has not verified the e-mail address {}", shown(text_in(claims, "email")));
+  const std::string_view email = text_in(claims, "email");
+  into.shown_name = short_text(email.empty() ? text_in(claims, "preferred_username") : email, kShownBytesMax);
+  return {};
+}
+
 }  // namespace
 
 Result<Token, TokenError> check_jwt(std::string_view token, const KeySet& keys, const TokenRules& rules,
                                     std::int64_t wall_ms) {
   if (token.size() > kTokenBytesMax) return bad_token("the token has more than {} bytes", kTokenBytesMax);
   const auto jwt = parse_jwt(token);
-  if (!jwt) return bad_token("the token is no signed JWT; let the provider issue access tokens of that kind");
+  if (!jwt)
+    return bad_token("the token is no signed JWT; let the provider issue {} tokens of that kind",
+                     rules.nonce ? "ID" : "access");
   // The issuer comes before the signature: the token of another provider is no reason to look for new keys.
   if (const std::string_view issuer = text_in(jwt->claims, "iss"); issuer != rules.issuer)
     return bad_token("the token has the issuer {}, and the broker takes {}", shown(issuer),
@@ -167,6 +186,8 @@ Result<Token, TokenError> check_jwt(std::string_view token, const KeySet& keys, 
   if (auto right = check_audience(jwt->claims, rules); !right) return unexpected(right.error());
   if (auto right = check_times(jwt->claims, rules, wall_ms, checked); !right)
     return unexpected(right.error());
+  if (rules.nonce)
+    if (auto right = check_login(jwt->claims, rules, checked); !right) return unexpected(right.error());
   const boost::json::value* user = claim_at(jwt->claims, rules.user_claim);
   if (user != nullptr && user->is_string()) checked.user = user->get_string();
   if (checked.user.empty() || checked.user.size() > kTokenUserBytesMax)

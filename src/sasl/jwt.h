@@ -21,6 +21,8 @@ struct TokenRules {
   std::int64_t skew_ms = 30'000;  // between the provider's clock and the broker's
   std::string audience_claim = "aud";
   std::string name_prefix = {};  // goes before the user and each group
+  // If it is set, the token must be the ID token of the login that has sent this nonce. The audience is then the client.
+  std::optional<std::string> nonce = {};
 };
 
 Result<Token, TokenError> check_jwt(std::string_view token, const KeySet& keys, const TokenRules& rules,

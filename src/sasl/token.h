@@ -19,6 +19,7 @@ struct Token {
   std::vector<std::string> groups = {};  // sorted, each once
   std::int64_t expires_ms = 0;           // by the provider's clock
   std::int64_t accepted_until_ms = 0;    // later by the allowed skew of the clocks
+  std::string shown_name = {};           // of an ID token: what people call the user; it may be empty
 };
 
 struct TokenError {

@@ -109,6 +109,22 @@ Result<std::vector<OauthConfig>, std::string> providers_of(const OauthConfig& gi
   return providers;
 }
 
+Result<OauthConfig, std::string> console_provider_of(const OauthConfig& given) {
+  const auto providers = providers_of(given);
+  if (!providers) return unexpected(providers.error());
+  const std::string& named = given.console.issuer;
+  if (named.empty() && providers->size() > 1)
+    return unexpected<std::string>(
+        "with several issuers, --oauth-console-issuer must name the one at which people sign in");
+  const auto found = std::ranges::find_if(
+      *providers, [&](const OauthConfig& one) { return named.empty() || one.rules.issuer == named; });
+  if (found == providers->end())
+    return unexpected(fmt::format("--oauth-console-issuer must be one of --oauth-issuer, not '{}'", named));
+  if (const auto checked = posix::check_url(found->rules.issuer); !checked)
+    return unexpected(fmt::format("with --oauth-console-client, --oauth-issuer {}", checked.error()));
+  return *found;
+}
+
 ConfigResult check_access(const ServerConfig& config) {
   const OauthConfig& oauth = config.oauth;
   const bool names_by_certificate = config.access.certificate_user != broker::CertificateUser::kNone;
@@ -126,7 +142,7 @@ ConfigResult check_access(const ServerConfig& config) {
     return wrong("--tls-client-user needs --tls-client-ca FILE");
   if (config.access.allows_without_rule && !config.acls)
     return wrong("--allow.everyone.if.no.acl.found needs --acls true");
-  return {};
+  return check_console_login(config);
 }
 
 }  // namespace kontiki::server

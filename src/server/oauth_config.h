@@ -3,6 +3,7 @@
 
 #include "base/result.h"
 #include "sasl/jwt.h"
+#include "server/console_login_config.h"
 
 #include <cstdint>
 #include <string>
@@ -17,6 +18,7 @@ struct OauthConfig {
   std::string authorities;  // of the provider's HTTPS; empty: those of the system
   std::string keys_token;   // a file with the bearer token for the fetch of the keys; empty: none
   std::int64_t refresh_ms = 3'600'000;
+  ConsoleLoginConfig console;
 
   bool is_on() const { return !rules.issuer.empty(); }
   bool has_key_file() const { return !keys.empty() && !keys.contains("://"); }
@@ -27,6 +29,8 @@ Result<void, std::string> set_oauth_text(std::string& into, const std::string& v
 Result<void, std::string> set_oauth_audiences(OauthConfig& into, const std::string& value);
 // One for each issuer; none if no token is taken.
 Result<std::vector<OauthConfig>, std::string> providers_of(const OauthConfig& given);
+// The one of them at which people sign in to the console.
+Result<OauthConfig, std::string> console_provider_of(const OauthConfig& given);
 
 struct ServerConfig;
 // Checks the settings of tokens, certificates and rules against each other.

@@ -57,11 +57,12 @@ void ProviderKeys::read_again() {
   woken_.notify_one();
 }
 
-Result<sasl::Token, sasl::TokenError> ProviderKeys::check(std::string_view token, std::int64_t wall_ms) {
+Result<sasl::Token, sasl::TokenError> ProviderKeys::check_by(const sasl::TokenRules& rules,
+                                                             std::string_view token, std::int64_t wall_ms) {
   std::unique_lock lock(mutex_);
   const std::shared_ptr<const sasl::KeySet> keys = keys_;
   lock.unlock();
-  auto checked = sasl::check_jwt(token, *keys, config_.rules, wall_ms);
+  auto checked = sasl::check_jwt(token, *keys, rules, wall_ms);
   if (checked || checked.error().kind != sasl::TokenError::Kind::kUnknownKey) return checked;
   lock.lock();
   if (keys != keys_) return unexpected(sasl::TokenError{"", sasl::TokenError::Kind::kAwaitingKeys});
@@ -172,18 +173,30 @@ ProviderKeys::Text ProviderKeys::get(const std::string& url, const std::stop_tok
   return std::move(answer->body);
 }
 
-// OpenID Connect Discovery 1.0, section 4. Returns the address of the keys.
+// OpenID Connect Discovery 1.0, section 4.
+std::string ProviderKeys::description_url() const {
+  return issuer() + (issuer().ends_with('/') ? "" : "/") + ".well-known/openid-configuration";
+}
+
+Result<boost::json::object, std::string> ProviderKeys::description(const std::stop_token& stop) const {
+  const Text text = get(description_url(), stop);
+  if (!text) return unexpected(text.error());
+  auto described = sasl::parse_object(*text);
+  if (!described)
+    return unexpected(fmt::format("{} is no JSON object; correct --oauth-issuer", description_url()));
+  if (const std::string_view named = sasl::text_in(*described, "issuer"); named != issuer())
+    return unexpected(fmt::format("{} names the issuer {:?}; correct --oauth-issuer", description_url(),
+                                  short_text(named, 200)));
+  return std::move(*described);
+}
+
+// Returns the address of the keys.
 ProviderKeys::Text ProviderKeys::discover(const std::stop_token& stop) const {
-  const std::string url =
-      issuer() + (issuer().ends_with('/') ? "" : "/") + ".well-known/openid-configuration";
-  Text text = get(url, stop);
-  if (!text) return text;
-  const boost::json::object described = sasl::parse_object(*text).value_or(boost::json::object());
-  const std::string keys(sasl::text_in(described, "jwks_uri"));
+  const auto described = description(stop);
+  if (!described) return unexpected(described.error());
+  const std::string url = description_url();
+  const std::string keys(sasl::text_in(*described, "jwks_uri"));
   if (keys.empty()) return unexpected(fmt::format("{} names no jwks_uri; set --oauth-keys", url));
-  if (const std::string_view named = sasl::text_in(described, "issuer"); named != issuer())
-    return unexpected(
-        fmt::format("{} names the issuer {:?}; correct --oauth-issuer", url, short_text(named, 200)));
   if (issuer().starts_with("https:") && !keys.starts_with("https:"))
     return unexpected(fmt::format("{} names a jwks_uri without HTTPS", url));
   return keys;

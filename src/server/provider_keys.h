@@ -7,6 +7,8 @@
 #include "sasl/jwt.h"
 #include "server/oauth_config.h"
 
+#include <boost/json/object.hpp>
+
 #include <chrono>
 #include <condition_variable>
 #include <memory>
@@ -29,7 +31,13 @@ class ProviderKeys {
   const std::string& issuer() const { return config_.rules.issuer; }
   sasl::KeysReport report();
   // A sasl::CheckToken. It refuses an unknown key only after a fetch that began later than the token came.
-  Result<sasl::Token, sasl::TokenError> check(std::string_view token, std::int64_t wall_ms);
+  Result<sasl::Token, sasl::TokenError> check(std::string_view token, std::int64_t wall_ms) {
+    return check_by(config_.rules, token, wall_ms);
+  }
+  Result<sasl::Token, sasl::TokenError> check_by(const sasl::TokenRules& rules, std::string_view token,
+                                                 std::int64_t wall_ms);
+  // Fetches what the provider publishes about itself, and blocks meanwhile.
+  Result<boost::json::object, std::string> description(const std::stop_token& stop) const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -40,6 +48,7 @@ class ProviderKeys {
   bool renew(const std::stop_token& stop);
   Text read(const std::stop_token& stop) const;
   Text get(const std::string& url, const std::stop_token& stop) const;
+  std::string description_url() const;
   Text discover(const std::stop_token& stop) const;
   Result<std::size_t, std::string> take(const Text& text);  // returns the number of keys
   std::string copy_heading() const;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -36,6 +37,12 @@ Result<sasl::Token, sasl::TokenError> Providers::check(std::string_view token, s
   }
   return unexpected(sasl::TokenError{fmt::format("the token has the issuer {:?}, and the broker takes {}",
                                                  short_text(issuer, kShownIssuerBytesMax), taken)});
+}
+
+ProviderKeys& Providers::of_issuer(const std::string& issuer) {
+  const auto found = std::ranges::find(all_, issuer, &ProviderKeys::issuer);
+  CHECK(found != all_.end(), "the settings have this issuer");
+  return *found;
 }
 
 std::vector<sasl::KeysReport> Providers::report() {

@@ -21,6 +21,8 @@ class Providers {
   void read_again();
   // A sasl::CheckToken. Only the keys and the rules of the token's own issuer apply.
   Result<sasl::Token, sasl::TokenError> check(std::string_view token, std::int64_t wall_ms);
+  // Requires that the settings have this issuer.
+  ProviderKeys& of_issuer(const std::string& issuer);
   // A sasl::ReportKeys.
   std::vector<sasl::KeysReport> report();
 

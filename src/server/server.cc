@@ -25,6 +25,7 @@
 #include "server/backup_watch.h"
 #include "server/broker_time.h"
 #include "server/bucket_store.h"
+#include "server/console_provider.h"
 #include "server/http_port.h"
 #include "server/local_clients.h"
 #include "server/mirror_options.h"
@@ -296,6 +297,7 @@ class Server {
       providers_.emplace(config_, disk_);
       access_.check_token = std::bind_front(&Providers::check, &*providers_);
       access_.report_keys = std::bind_front(&Providers::report, &*providers_);
+      if (config_.oauth.console.is_on()) console_provider_.emplace(config_.oauth, *providers_);
     }
     if (config_.audit_file.empty()) return;
     audit_.emplace(config_.audit_file, config_.node_id, clock_);
@@ -315,6 +317,7 @@ class Server {
         files.all - files.own - std::min(files.all - files.own, config_.limits.connections_max);
     gateway::Options options = gateway_options(config_, spare_files);
     options.check_token = access_.check_token;
+    if (console_provider_) options.sign_in = console_provider_->options();
     options.audit = access_.audit;
     options.run_aside = std::bind_front(&posix::Workers::add_revocable, &http_workers_);
     http_.emplace(executors_.size(), clock_);
@@ -437,6 +440,7 @@ class Server {
   std::optional<Providers> providers_;
   std::optional<AuditLog> audit_;
   broker::AccessOptions access_ = config_.access;  // with the functions of these two
+  std::optional<ConsoleProvider> console_provider_;
   std::unique_ptr<BucketStore> bucket_;
   std::unique_ptr<broker::Broker> broker_;
   std::optional<ServiceWatch> service_;

@@ -222,6 +222,26 @@ std::vector<ServerKey> oauth_keys() {
       number_key({{"oauth-clock-skew", Spelling::kNeedsUnit}, {"sasl.oauthbearer.clock.skew.seconds", 1000}},
                  {kDuration, 0, kHourMs}, KONTIKI_FIELD(oauth.rules.skew_ms),
                  "Takes a token for so long before its start and after its end."),
+      text_key(
+          {{"oauth-console-client"}}, "ID", "none",
+          "People sign in to the console at the provider, where it has this client id. Needs --acls true.",
+          KONTIKI_TEXT(set_oauth_text, oauth.console.client)),
+      text_key({{"oauth-console-secret"}}, "FILE", "none",
+               "Holds the secret of that client, if it has one. Each login reads the file.",
+               KONTIKI_TEXT(set_file, oauth.console.secret_file)),
+      text_key(
+          {{"oauth-console-url"}}, "URL", "none",
+          "The address at which people open the console. The provider must allow api/session/callback below it as a redirect URI.",
+          KONTIKI_TEXT(set_console_url, oauth.console)),
+      text_key({{"oauth-console-issuer"}}, "URL", "the only issuer",
+               "The provider at which people sign in. Required with several issuers.",
+               KONTIKI_TEXT(set_oauth_text, oauth.console.issuer)),
+      text_key({{"oauth-console-scopes"}}, "TEXT", "openid profile email",
+               "The scopes that the console asks for. Some providers give groups only for a further scope.",
+               KONTIKI_TEXT(set_console_scopes, oauth.console)),
+      number_key({{"oauth-console-session", Spelling::kNeedsUnit}}, {kDuration, 300'000, 7 * kDayMs},
+                 KONTIKI_FIELD(oauth.console.session_ms),
+                 "A person stays signed in for so long, also if the provider removes the account meanwhile."),
   };
 }
 

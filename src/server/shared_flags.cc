@@ -32,6 +32,26 @@ void add_shared_endpoint(const ServerConfig& config, NamedValues& into) {
   into.emplace(broker::kSharedEndpoint, url.substr(0, url.find('/', url.find("//") + 2)));
 }
 
+// One broker may begin a login, and another may finish it and name its user.
+void add_shared_console_login(const OauthConfig& oauth, NamedValues& into) {
+  const auto or_none = [](const std::string& text) {
+    return text.empty() ? std::string(broker::kSharedNone) : text;
+  };
+  const ConsoleLoginConfig& console = oauth.console;
+  into.emplace("oauth-console-client", or_none(console.client));
+  if (!console.is_on()) return;
+  into.emplace("oauth-console-secret", or_none(console.secret_file.empty() ? "" : "set"));
+  into.emplace("oauth-console-url", console.url);
+  into.emplace("oauth-console-scopes", console.scopes);
+  into.emplace("oauth-console-session", cli::duration_text(console.session_ms));
+  const auto provider = console_provider_of(oauth);
+  if (!provider) return;
+  into.emplace("oauth-console-issuer", provider->rules.issuer);
+  into.emplace("oauth-user-claim", provider->rules.user_claim);
+  into.emplace("oauth-groups-claim", provider->rules.groups_claim);
+  into.emplace("oauth-name-prefix", or_none(provider->rules.name_prefix));
+}
+
 }  // namespace
 
 NamedValues shared_flags_of(const ServerConfig& config) {
@@ -48,6 +68,7 @@ NamedValues shared_flags_of(const ServerConfig& config) {
       {"offsets.retention.minutes", cli::duration_text(config.groups.offsets_retention_ms)},
       {"producer.id.expiration.ms", std::to_string(config.limits.producer_id_expiration_ms)}};
   add_shared_endpoint(config, flags);
+  add_shared_console_login(config.oauth, flags);
   if (config.backups.place.empty()) return flags;
   flags.emplace("backup-every", cli::duration_text(config.backups.every_ms));
   flags.emplace(broker::kSharedBackupKeep, std::to_string(config.backups.keep));

@@ -148,7 +148,8 @@ Task<Answer> show_rights(Call& call) {
   const auto asking =
       survey_rights(call, call.parameter("topic").value_or(""), call.parameter("group").value_or(""));
   const std::vector<std::string> allowed = co_await asking;
-  co_return Answer(json::object{{"may", json::array(allowed.begin(), allowed.end())}});
+  const bool has_any = co_await survey_any_right(call);
+  co_return Answer(json::object{{"may", json::array(allowed.begin(), allowed.end())}, {"has_any", has_any}});
 }
 
 }  // namespace

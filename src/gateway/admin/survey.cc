@@ -132,6 +132,16 @@ std::vector<std::string> rights_survey(const broker::CallerRef& caller, const st
   return allowed;
 }
 
+bool has_any_right(const broker::Caller& caller) {
+  using enum AclOperation;
+  using enum metadata::AclResource;
+  for (const auto operation :
+       {kDescribe, kRead, kWrite, kCreate, kDelete, kAlter, kDescribeConfigs, kAlterConfigs})
+    for (const auto resource : {kTopic, kGroup, kCluster, kTransactionalId})
+      if (caller.may_any(operation, resource)) return true;
+  return false;
+}
+
 }  // namespace
 
 Task<ClusterSurvey> survey_cluster(Call& call) {
@@ -190,6 +200,14 @@ Task<std::vector<std::string>> survey_rights(Call& call, std::string topic, std:
         set(rights_survey(broker::caller_of(broker.shard(0), identity.user, identity.groups, identity.remote),
                           topic, group));
       });
+}
+
+Task<bool> survey_any_right(Call& call) {
+  return call.services.broker.ask<bool>([identity = call.client->identity()](broker::Broker& broker,
+                                                                             const Setter<bool>& set) {
+    const auto caller = broker::caller_of(broker.shard(0), identity.user, identity.groups, identity.remote);
+    set(caller == nullptr || has_any_right(*caller));
+  });
 }
 
 }  // namespace kontiki::gateway

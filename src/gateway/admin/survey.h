@@ -65,5 +65,7 @@ Task<std::vector<broker::Readings>> survey_lags(Call& call, const std::vector<Gr
 
 // The changes of the console that the rules allow this user, by their names in openapi.json.
 Task<std::vector<std::string>> survey_rights(Call& call, std::string topic, std::string group);
+// Whether the rules allow this user anything at all.
+Task<bool> survey_any_right(Call& call);
 
 }  // namespace kontiki::gateway

@@ -50,7 +50,8 @@ bool names_proxy(const http::Request& request) {
 
 }  // namespace
 
-Access::Access(Services& services, Routes& routes) : services_(services), sessions_(services) {
+Access::Access(Services& services, Routes& routes)
+    : services_(services), sessions_(services), sign_in_(services, routes, sessions_) {
   routes.add({"GET", "/api/session", Effect::kPublic, "", [this](Call& call) { return show(call); }});
   routes.add({"POST", "/api/session", Effect::kPublic, "", [this](Call& call) { return log_in(call); }});
   routes.add({"DELETE", "/api/session", Effect::kPublic, "", [this](Call& call) { return log_out(call); }});
@@ -202,9 +203,13 @@ Task<std::optional<Login>> Access::identify(const Call& call) {
 
 // ---- /api/session ---------------------------------------------------------------------------------------
 
-Answer Access::describe(const std::optional<Login>& login) const {
+Task<Answer> Access::describe(std::optional<Login> login) {
   const Options& options = services_.options;
+  const bool offers_sign_in = co_await sign_in_.is_offered();
   json::object shown{{"user", nullptr},
+                     {"name", nullptr},
+                     {"groups", json::array()},
+                     {"provider", nullptr},
                      {"needs_login", options.needs_login},
                      {"token", nullptr},
                      {"read_only", options.is_read_only},
@@ -212,12 +217,19 @@ Answer Access::describe(const std::optional<Login>& login) const {
                      {"version", options.version}};
   if (login) shown["token"] = login->session ? login->token : sessions_.common_token();
   if (login && options.needs_login) shown["user"] = login->user;
-  return {shown};
+  if (login && login->bearer) {
+    const sasl::Token& account = *login->bearer;
+    if (!account.shown_name.empty()) shown["name"] = account.shown_name;
+    shown["groups"] = json::array(account.groups.begin(), account.groups.end());
+  }
+  if (offers_sign_in) shown["provider"] = options.sign_in->provider_name;
+  co_return Answer(shown);
 }
 
 Task<Answer> Access::show(Call& call) {
   const auto login = co_await identify(call);
-  co_return describe(login);
+  const Task<Answer> describing = describe(login);
+  co_return co_await describing;
 }
 
 Task<Answer> Access::log_in(Call& call) {
@@ -236,13 +248,15 @@ Task<Answer> Access::log_in(Call& call) {
   Login login = co_await checking;
   const std::string cookie = sessions_.open(login, call.is_https());
   audit_login(call, login);
-  Answer answer = describe(login);
+  const Task<Answer> describing = describe(login);
+  Answer answer = co_await describing;
   answer.response.fields.emplace_back("Set-Cookie", cookie);
   co_return answer;
 }
 
 Task<Answer> Access::log_out(Call& call) {
-  Answer answer = describe(std::nullopt);
+  const Task<Answer> describing = describe(std::nullopt);
+  Answer answer = co_await describing;
   answer.response.fields = co_await sessions_.close(call.request);
   co_return answer;
 }

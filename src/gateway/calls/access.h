@@ -4,6 +4,7 @@
 
 #include "gateway/calls/routes.h"
 #include "gateway/calls/sessions.h"
+#include "gateway/calls/sign_in.h"
 
 #include <optional>
 #include <string>
@@ -28,13 +29,14 @@ class Access {
   Task<> check_token(const Call& call, const Login& login);
   Task<std::optional<Login>> identify(const Call& call);
   Task<Login> check_password(const Call& call, std::string user, std::string password);
-  Answer describe(const std::optional<Login>& login) const;
+  Task<Answer> describe(std::optional<Login> login);
   Task<Answer> show(Call& call);
   Task<Answer> log_in(Call& call);
   Task<Answer> log_out(Call& call);
 
   Services& services_;
   Sessions sessions_;
+  SignIn sign_in_;
 };
 
 }  // namespace kontiki::gateway

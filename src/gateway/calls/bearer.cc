@@ -14,44 +14,56 @@ namespace {
 constexpr std::size_t kAuditUserBytesMax = 100;
 constexpr std::int64_t kKeysWaitUsMax = 10 * kSecondUs;
 
-// The reason for which the broker does not take a right token; empty if it does.
-Task<std::string> objection_to(LocalBroker& local, const sasl::Token& token) {
-  return local.ask<std::string>([user = token.user](broker::Broker& broker, const Setter<std::string>& set) {
+std::string_view mechanism_of_login(const Login& login) {
+  if (login.bearer) return login.session ? kSignInMechanism : "Bearer";
+  if (login.session) return "session";
+  return login.access_key.empty() ? "Basic" : "SQS";
+}
+
+}  // namespace
+
+Task<std::string> objection_to(LocalBroker& local, const std::string& user) {
+  return local.ask<std::string>([user](broker::Broker& broker, const Setter<std::string>& set) {
     if (broker.shard(0).given_users().contains(user)) return set(broker::reserved_user_reason(user));
     set(std::string());
   });
 }
 
-}  // namespace
-
-Task<Login> check_bearer(const Call& call, std::string token) {
-  Services& services = call.services;
-  auto checked = services.options.check_token(token, services.loop.clock.wall_ms());
+Task<TokenVerdict> judge_token(Services& services, sasl::CheckToken check_token, std::string token) {
+  auto checked = check_token(token, services.loop.clock.wall_ms());
   const std::int64_t latest_us = services.loop.now_us() + kKeysWaitUsMax;
   while (!checked && checked.error().kind == sasl::TokenError::Kind::kAwaitingKeys) {
     if (services.loop.now_us() >= latest_us)
       co_await refuse(Code::kUnavailable,
                       "The broker waits for the keys of the identity provider. Try again.");
     co_await services.loop.pause(sasl::kTokenRetryUs);
-    checked = services.options.check_token(token, services.loop.clock.wall_ms());
+    checked = check_token(token, services.loop.clock.wall_ms());
   }
-  Login login;
-  std::string reason;
-  if (checked) {
-    login.user = checked->user;
-    login.bearer = *checked;
-    reason = co_await objection_to(services.broker, *checked);
-  } else {
-    reason = checked.error().reason;
+  TokenVerdict verdict;
+  if (!checked) {
+    verdict.refusal = checked.error();
+    co_return verdict;
   }
-  if (reason.empty()) co_return login;
+  verdict.login.user = checked->user;
+  verdict.login.bearer = *checked;
+  const std::string objection = co_await objection_to(services.broker, checked->user);
+  if (!objection.empty()) verdict.refusal = sasl::TokenError{objection};
+  co_return verdict;
+}
+
+Task<Login> check_bearer(const Call& call, std::string token) {
+  Services& services = call.services;
+  const Task<TokenVerdict> judging = judge_token(services, services.options.check_token, std::move(token));
+  TokenVerdict verdict = co_await judging;
+  if (!verdict.refusal) co_return std::move(verdict.login);
+  const std::string& reason = verdict.refusal->reason;
   log(LogLevel::kWarning, "Refused the HTTP login of {}: {}.", call.request.remote, reason);
-  audit_refused_login(call, "Bearer", login.user, reason);
+  audit_refused_login(call, "Bearer", verdict.login.user, reason);
   co_await services.loop.pause(100 * kMillisecondUs);
-  if (!checked && checked.error().kind == sasl::TokenError::Kind::kLacksKeys)
+  if (verdict.refusal->kind == sasl::TokenError::Kind::kLacksKeys)
     co_await refuse(Code::kUnavailable, fmt::format("Try again: {}.", reason));
   co_await refuse(Code::kNotLoggedIn, fmt::format("The login was refused: {}.", reason));
-  co_return login;
+  co_return Login();
 }
 
 void audit_login(const Call& call, const Login& login) {
@@ -59,10 +71,7 @@ void audit_login(const Call& call, const Login& login) {
   call.services.options.audit({.kind = broker::AuditEvent::Kind::kLogin,
                                .user = login.user,
                                .remote = call.request.remote,
-                               .mechanism = login.bearer               ? "Bearer"
-                                            : login.session            ? "session"
-                                            : login.access_key.empty() ? "Basic"
-                                                                       : "SQS",
+                               .mechanism = std::string(mechanism_of_login(login)),
                                .groups = login.bearer.value_or(sasl::Token()).groups});
 }
 

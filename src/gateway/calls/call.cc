@@ -118,6 +118,14 @@ void for_each_part(std::string_view text, char separator,
   }
 }
 
+void for_each_cookie(const http::Request& request, std::string_view prefix,
+                     const std::function<void(std::string_view)>& visit) {
+  for_each_part(request.field("cookie").value_or(""), ';', [&](std::string_view cookie) {
+    if (cookie.starts_with(' ')) cookie.remove_prefix(1);
+    if (cookie.starts_with(prefix)) visit(cookie.substr(prefix.size()));
+  });
+}
+
 std::optional<std::string> url_decoded(std::string_view text) {
   std::string plain;
   for (std::size_t at = 0; at < text.size(); ++at) {

@@ -55,6 +55,9 @@ struct Answer {
 json::object problem_json(const Problem& problem);
 // Calls `visit` for each part of `text` between two `separator`s.
 void for_each_part(std::string_view text, char separator, const std::function<void(std::string_view)>& visit);
+// Calls `visit` for each cookie whose name begins with `prefix`, with the rest of NAME=VALUE.
+void for_each_cookie(const http::Request& request, std::string_view prefix,
+                     const std::function<void(std::string_view)>& visit);
 // Decodes %XX. None if an escape is wrong.
 std::optional<std::string> url_decoded(std::string_view text);
 std::string url_encoded(std::string_view text);

@@ -22,7 +22,7 @@ const metadata::AccessKey* usable_key(broker::Broker& broker, const std::string&
 Problem login_ended() {
   return {
       Code::kNotLoggedIn,
-      "The login has ended: the user or its key is deleted, or the user has a new password or has logged out, or the token has expired. Log in again."};
+      "The login has ended: the user or its key is deleted, or the user has a new password or has logged out, or the session or the token has expired. Log in again."};
 }
 
 LoginRef Logins::add(Login login) {

@@ -33,7 +33,7 @@ struct Login {
   std::string password = {};               // without a session
   std::string access_key = {};             // its id, in place of a password
   ScramCredentials credentials = {};       // the user's, when they were last compared
-  std::optional<sasl::Token> bearer = {};  // in place of a password
+  std::optional<sasl::Token> bearer = {};  // in place of a password; with a session, it ends when that does
   bool is_ended = false;
 };
 using LoginRef = std::shared_ptr<Login>;

@@ -3,10 +3,12 @@
 
 #include "broker/shard/audit.h"
 #include "coro/aside.h"
+#include "gateway/calls/sign_in_options.h"
 #include "sasl/token.h"
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,9 +21,10 @@ struct Options {
   // Clients that count as the broker's machine: IP addresses, and "localhost" for all of the loopback.
   std::vector<std::string> local_clients = {"localhost"};
   bool needs_login = false;
-  sasl::CheckToken check_token = {};  // empty: no identity provider is set
-  broker::Audit audit = {};           // empty: there is no audit log
-  coro::RunAside run_aside = {};      // empty: the loop itself reads the records of large bodies
+  sasl::CheckToken check_token = {};          // empty: no identity provider is set
+  broker::Audit audit = {};                   // empty: there is no audit log
+  coro::RunAside run_aside = {};              // empty: the loop itself reads the records of large bodies
+  std::optional<SignInOptions> sign_in = {};  // none: the console takes passwords only
   bool needs_tls = false;
   bool is_read_only = false;
   bool sqs_accepts_unenforced = false;    // policies and encryption, which have no effect

@@ -1,5 +1,6 @@
 #include "gateway/calls/sessions.h"
 
+#include "gateway/calls/bearer.h"
 #include "metadata/types.h"
 #include "sasl/crypto.h"
 
@@ -7,6 +8,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 namespace kontiki::gateway {
@@ -31,6 +33,19 @@ std::optional<std::int32_t> take_broker_id(std::string_view& text, char separato
   return id;
 }
 
+sasl::Token account_in(const JsonFields& told) {
+  sasl::Token account{.user = std::string(told.text("user")),
+                      .accepted_until_ms = told.number("ends_ms", 0, INT64_MAX),
+                      .shown_name = std::string(told.text("name"))};
+  for (const json::value& group : told.array("groups")) {
+    if (group.is_string())
+      account.groups.emplace_back(group.get_string());
+    else
+      told.reject("groups", "a list of texts");
+  }
+  return account;
+}
+
 }  // namespace
 
 Sessions::Sessions(Services& services) : services_(services), secret_(random_token()) {
@@ -41,15 +56,39 @@ Sessions::Sessions(Services& services) : services_(services), secret_(random_tok
 
 // ---- on the broker that keeps a session -----------------------------------------------------------------
 
+bool Sessions::has_expired(const Session& session) const {
+  if (session.account) return services_.loop.clock.wall_ms() >= session.account->accepted_until_ms;
+  return services_.loop.now_us() - session.used_us >= kSessionIdleUs;
+}
+
+void Sessions::make_room_for(const Login& login) {
+  std::erase_if(all_, [this](const auto& one) { return has_expired(one.second); });
+  const auto is_of_account = [&](const auto& one) {
+    return one.second.account && one.second.user == login.user;
+  };
+  const bool has_too_many =
+      login.bearer && std::cmp_greater_equal(std::ranges::count_if(all_, is_of_account), kOfAccountMax);
+  if (!has_too_many && all_.size() < kSessionsMax) return;
+  all_.erase(std::ranges::min_element(all_, {}, [&](const auto& one) {
+    return std::pair(has_too_many && !is_of_account(one), one.second.used_us);
+  }));
+}
+
 std::string Sessions::open(Login& login, bool is_https) {
-  if (all_.size() >= kSessionsMax)
-    all_.erase(std::ranges::min_element(all_, {}, [](const auto& one) { return one.second.used_us; }));
+  make_room_for(login);
   const std::string cookie = random_token();
   login.token = random_token();
   login.session = {services_.broker.id(), key_of_cookie(cookie)};
-  all_[login.session->key] = {login.user, login.token, login.credentials, services_.loop.now_us()};
-  return fmt::format("{}{}={}; Path=/; HttpOnly; SameSite=Strict{}", kCookiePrefix, services_.broker.id(),
-                     cookie, is_https ? "; Secure" : "");
+  all_[login.session->key] = {login.user, login.token, login.credentials, services_.loop.now_us(),
+                              login.bearer};
+  // Other programs below the same host do not get the cookie, if the console's path is known.
+  const std::optional<SignInOptions>& sign_in = services_.options.sign_in;
+  const std::string scope =
+      login.bearer && sign_in
+          ? fmt::format("Path={}; Max-Age={}", sign_in->console_path(), sign_in->session_ms / 1000)
+          : "Path=/";
+  return fmt::format("{}{}={}; {}; HttpOnly; SameSite=Strict{}", kCookiePrefix, services_.broker.id(), cookie,
+                     scope, is_https ? "; Secure" : "");
 }
 
 Task<json::object> Sessions::tell_of_session(json::value question) {
@@ -61,14 +100,21 @@ Task<json::object> Sessions::tell_of_session(json::value question) {
   if (found == all_.end()) co_return told;
   const Session session = found->second;
   found->second.used_us = services_.loop.now_us();
-  const ScramCredentials credentials = co_await services_.broker.credentials_of(session.user);
-  if (fields.flag("end") || credentials != session.credentials ||
-      services_.loop.now_us() - session.used_us >= kSessionIdleUs) {
+  bool is_over = fields.flag("end") || has_expired(session);
+  if (!is_over && !session.account) {
+    const ScramCredentials credentials = co_await services_.broker.credentials_of(session.user);
+    is_over = credentials != session.credentials;
+  }
+  if (is_over) {
     all_.erase(key);
     co_return told;
   }
   told["user"] = session.user;
   told["token"] = session.token;
+  if (!session.account) co_return told;
+  told["groups"] = json::array(session.account->groups.begin(), session.account->groups.end());
+  told["name"] = session.account->shown_name;
+  told["ends_ms"] = session.account->accepted_until_ms;
   co_return told;
 }
 
@@ -77,10 +123,7 @@ Task<json::object> Sessions::tell_of_session(json::value question) {
 // This broker's cookie comes first.
 std::vector<SessionName> Sessions::names_in(const http::Request& request) const {
   std::vector<SessionName> names;
-  for_each_part(request.field("cookie").value_or(""), ';', [&](std::string_view cookie) {
-    if (cookie.starts_with(' ')) cookie.remove_prefix(1);
-    if (!cookie.starts_with(kCookiePrefix)) return;
-    cookie.remove_prefix(kCookiePrefix.size());
+  for_each_cookie(request, kCookiePrefix, [&](std::string_view cookie) {
     if (const auto home = take_broker_id(cookie, '='))
       names.insert(*home == services_.broker.id() ? names.begin() : names.end(),
                    {*home, key_of_cookie(cookie)});
@@ -91,6 +134,20 @@ std::vector<SessionName> Sessions::names_in(const http::Request& request) const 
 
 Task<std::optional<json::object>> Sessions::ask_home(SessionName name, bool ends) {
   return services_.questions.ask(name.home, {{"session", name.key}, {"end", ends}});
+}
+
+// A user with a password must still exist, and gets its credentials. An account's name may have entered --users meanwhile.
+Task<bool> Sessions::is_user_valid(Login& login) {
+  if (login.bearer) {
+    const std::string objection = co_await objection_to(services_.broker, login.user);
+    co_return objection.empty();
+  }
+  login.credentials = co_await services_.broker.credentials_of(login.user);
+  if (login.credentials.empty()) {
+    co_await services_.broker.check_metadata();
+    login.credentials = co_await services_.broker.credentials_of(login.user);
+  }
+  co_return !login.credentials.empty();
 }
 
 Task<std::optional<Login>> Sessions::find(const http::Request& request) {
@@ -104,13 +161,9 @@ Task<std::optional<Login>> Sessions::find(const http::Request& request) {
     Login login{.user = std::string(fields.text("user")),
                 .token = std::string(fields.text("token")),
                 .session = name};
+    if (fields.has("ends_ms")) login.bearer = account_in(fields);
     if (!error.empty()) continue;
-    login.credentials = co_await services_.broker.credentials_of(login.user);
-    if (login.credentials.empty()) {
-      co_await services_.broker.check_metadata();
-      login.credentials = co_await services_.broker.credentials_of(login.user);
-    }
-    if (login.credentials.empty()) continue;
+    if (const bool is_valid = co_await is_user_valid(login); !is_valid) continue;
     if (!std::exchange(is_watching_, true)) watching_ = watch();
     co_return login;
   }
@@ -119,13 +172,18 @@ Task<std::optional<Login>> Sessions::find(const http::Request& request) {
 
 Task<http::Fields> Sessions::close(const http::Request& request) {
   const std::vector<SessionName> names = names_in(request);
+  std::set<std::string> paths;
+  paths.emplace("/");
+  if (services_.options.sign_in) paths.insert(services_.options.sign_in->console_path());
   http::Fields fields;
   for (const SessionName& name : names) {
     const auto ending = ask_home(name, true);
     co_await ending;
     for (const LoginRef& login : services_.logins.all())
       if (login->session == name) services_.logins.end(*login);
-    fields.emplace_back("Set-Cookie", fmt::format("{}{}=; Path=/; Max-Age=0", kCookiePrefix, name.home));
+    for (const std::string& path : paths)
+      fields.emplace_back("Set-Cookie",
+                          fmt::format("{}{}=; Path={}; Max-Age=0", kCookiePrefix, name.home, path));
   }
   co_return fields;
 }
