@@ -88,6 +88,7 @@ class OpenApi(ConsoleTest):
         routes += re.findall(r'"([A-Z]+)",\s*"(/[^"]*)"', registry)
         routes += [(method, path) for method in re.findall(r'"([A-Z]+)", path,', registry)
                    for path in re.findall(r'"(/(?:config|mode)[^"]*)"', registry)]
+        routes += [("GET", "/api/session/login"), ("GET", "/api/session/callback")]  # constants name them
         self.assertEqual({f"{method or 'POST'} {path}" for method, path in routes}, documented)
 
     def test_every_operation_answers_as_the_file_says(self):
@@ -105,6 +106,9 @@ class OpenApi(ConsoleTest):
         self.call("POST /api/session", {"user": "admin", "password": "wrong"}, status=401)
         self.call("POST /api/session", {"user": "admin", "password": "secret"})
         self.call("DELETE /api/session")
+        for line in "GET /api/session/login", "GET /api/session/callback":  # console_sign_on.py has their redirects
+            self.call(line, status=403)
+            self.called.add(line)
         self.call("PUT /api/user", {"password": "wonderland"}, name="alice")
         self.filled("users", "GET /api/users")
         self.call("DELETE /api/user", name="alice")

@@ -2,6 +2,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/survey.h"
 #include "kafka_client/access.h"
+#include "metadata/security/acl_advice.h"
 #include "metadata/security/acl_words.h"
 
 #include <fmt/format.h>
@@ -149,7 +150,9 @@ Task<Answer> show_rights(Call& call) {
       survey_rights(call, call.parameter("topic").value_or(""), call.parameter("group").value_or(""));
   const std::vector<std::string> allowed = co_await asking;
   const bool has_any = co_await survey_any_right(call);
-  co_return Answer(json::object{{"may", json::array(allowed.begin(), allowed.end())}, {"has_any", has_any}});
+  json::object shown{{"may", json::array(allowed.begin(), allowed.end())}, {"grant", nullptr}};
+  if (!has_any) shown["grant"] = metadata::reader_grant(call.client->identity().user);
+  co_return Answer(shown);
 }
 
 }  // namespace

@@ -42,4 +42,8 @@ std::string missing_permission(std::string_view user, AclOperation operation, Ac
                      user_in_acl_command(user), flag);
 }
 
+std::string reader_grant(std::string_view user) {
+  return fmt::format("kontiki acl allow {} read --topic '*' --group '*'", user_in_acl_command(user));
+}
+
 }  // namespace kontiki::metadata

@@ -14,5 +14,7 @@ inline constexpr std::string_view kLacksPermission = "this user lacks the permis
 // that cannot be pasted, or that `kontiki acl` would take for a pattern.
 std::string missing_permission(std::string_view user, AclOperation operation, AclResource resource,
                                std::string_view name);
+// The command that lets this user read all topics and groups, with USER as above.
+std::string reader_grant(std::string_view user);
 
 }  // namespace kontiki::metadata
