@@ -9,13 +9,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <ranges>
+#include <set>
+
 namespace kontiki::kafka_client {
 namespace {
-
-void append_sentence(std::string& text, const std::string& sentence) {
-  if (!text.empty() && !sentence.empty()) text += ' ';
-  text += sentence;
-}
 
 Task<bool> is_known_queue(Client& client, const std::string& name) {
   const Task<Queue> finding = find_queue(client, name);
@@ -29,7 +28,50 @@ Task<bool> is_known_topic(Client& client, const std::string& name) {
   co_return found.has_value();
 }
 
+Task<std::string> moved_subscription_warning(Client& client, const std::string& group) {
+  const auto finding = find_subscription(client, group);
+  const auto found = co_await attempt(finding);
+  if (!found || !*found) co_return "";
+  std::string text = fmt::format(
+      "{} is a subscription. A move forward skips events that its service has not handled, and a move back "
+      "makes it handle events again.",
+      group);
+  const std::optional<JobCounts>& counts = (*found)->counts;
+  if (counts && (counts->locked > 0 || counts->has_workers == true))
+    append_sentence(
+        text, fmt::format("Its workers are running, and begin at once. They lose the locks of the events "
+                          "that they hold ({}), which may then run twice at the same time.",
+                          counts->locked));
+  co_return text;
+}
+
 }  // namespace
+
+Task<std::string> readers_warning(Client& client, const std::vector<std::string>& topics) {
+  const std::string any_name;
+  const auto listing = list_groups(client, any_name);
+  const auto groups = co_await attempt(listing);
+  if (!groups) co_return "";
+  const std::set<std::string> deleted(topics.begin(), topics.end());
+  const auto is_deleted = [&deleted](const TopicPartition& one) { return deleted.contains(one.topic); };
+  const auto is_reading = [&](const Group::Member& one) {
+    return std::ranges::any_of(one.partitions, is_deleted);
+  };
+  std::vector<std::string> readers;
+  for (const Group& group : *groups) {
+    if (group.is_share() &&
+        (deleted.contains(group.name) || group.name.starts_with(kafka::kRedriveGroupPrefix)))
+      continue;
+    if (std::ranges::any_of(group.members, is_reading))
+      readers.push_back(group.name + " (running)");
+    else if (std::ranges::any_of(std::views::keys(group.offsets), is_deleted))
+      readers.push_back(group.name);
+  }
+  if (readers.empty()) co_return "";
+  co_return fmt::format(
+      "These groups lose their positions, and the messages that they have not read yet: {}.",
+      some_names(readers));
+}
 
 Task<std::string> topic_deletion_warning(Client& client, const std::string& topic) {
   std::string text = co_await schedules_warning(client, topic);
@@ -52,7 +94,7 @@ Task<std::string> group_warning(Client& client, const std::string& group, GroupC
   // The brokers refuse to delete the group of a queue.
   if (change == GroupChange::kDelete) co_return co_await subscription_deletion_warning(client, group);
   const bool is_queue = co_await is_known_queue(client, group);
-  if (!is_queue) co_return "";
+  if (!is_queue) co_return co_await moved_subscription_warning(client, group);
   co_return fmt::format(
       "{} is the group of a queue. A move forward finishes jobs that no worker has done, and a move back "
       "repeats jobs.",

@@ -4,12 +4,16 @@
 #pragma once
 
 #include "kafka_client/jobs/queues.h"
+#include "kafka_client/sentences.h"
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace kontiki::kafka_client {
 
+// Before the topics are deleted: groups read them, other than the group of a queue or of its redrives.
+Task<std::string> readers_warning(Client& client, const std::vector<std::string>& topics);
 // Before the topic is deleted: its schedules go too, or a mirror copies it again.
 Task<std::string> topic_deletion_warning(Client& client, const std::string& topic);
 

@@ -10,7 +10,6 @@
 namespace kontiki::metadata {
 namespace {
 
-constexpr std::string_view kFinishedOfQueuesMs = "60000";
 // A segment is deleted as a whole, so its size is what finished jobs take at most while new ones come.
 constexpr std::string_view kSegmentOfQueuesBytes = "67108864";
 
@@ -68,7 +67,7 @@ void complete_queue(const std::string& name, Configs& configs) {
 void complete_new_queue_topic(Configs& configs) {
   // A retention that the user gives is the time for which finished records stay.
   if (configs.emplace("retention.ms", "-1").second)
-    configs.emplace("retention.finished.ms", kFinishedOfQueuesMs);
+    configs.emplace("retention.finished.ms", std::to_string(kFinishedOfQueuesMs));
   configs.emplace("segment.bytes", kSegmentOfQueuesBytes);
 }
 

@@ -5,11 +5,15 @@
 #include "metadata/cluster.h"
 #include "metadata/settings/group_configs.h"
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace kontiki::metadata {
+
+// A new queue keeps its finished jobs for so long.
+inline constexpr std::int64_t kFinishedOfQueuesMs = 60'000;
 
 bool is_queue(const Configs& configs);
 // Null if there is no such topic, or if it is not a queue.

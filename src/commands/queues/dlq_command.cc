@@ -39,7 +39,7 @@ using LetterVisitor = std::function<Outcome<void>(const RecordView&, const DeadL
 struct DlqOptions {
   std::string topic;
   std::vector<std::int32_t> partitions;            // empty: all
-  std::vector<kafka_client::LetterRange> offsets;  // empty: all; their partition is not set
+  std::vector<kafka_client::OffsetRange> offsets;  // empty: all; their partition is not set
   std::int64_t count = INT64_MAX;
   std::string reason;
   kafka_client::TextFilter text;
@@ -94,7 +94,7 @@ Outcome<kafka_client::LetterChoice> letters_chosen(Session& session, const DlqOp
     return failed(
         ExitCode::kUsage,
         fmt::format("topic '{}' has several partitions, so --offset needs one --partition", options.topic));
-  for (kafka_client::LetterRange& range : choice.ranges)
+  for (kafka_client::OffsetRange& range : choice.ranges)
     range.partition = options.partitions.empty() ? 0 : options.partitions.back();
   return choice;
 }
@@ -226,15 +226,29 @@ Outcome<void> move_at_rate(Session& session, const DlqOptions& options, Letters&
   return {};
 }
 
+// Only a profile asks. The letters are open already, so those that arrive during the question stay.
+Outcome<void> confirm_drop(Io& io, Session& session, DlqOptions options, kafka_client::LetterChoice choice,
+                           const Letters& opened) {
+  if (!options.move.drops || options.move.is_dry_run || client_config().profile.empty()) return {};
+  options.move.is_dry_run = true;
+  choice.ranges = opened.ranges();
+  Letters counted(session.client(), options.topic, std::move(choice));
+  if (!opened.is_over()) {
+    if (auto done = session.run(counted.open()); !done) return done;
+    if (auto done = move_at_rate(session, options, counted); !done) return done;
+  }
+  return confirm(
+      io, fmt::format("drop {} of topic {}",
+                      count_of(static_cast<std::size_t>(counted.moved()), "dead letter"), options.topic));
+}
+
 Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) {
   const kafka_client::LetterMove& how = options.move;
   const auto choice = letters_chosen(session, options);
   if (!choice) return unexpected(choice.error());
-  if (how.drops && !how.is_dry_run)
-    if (auto confirmed = confirm(io, "drop dead letters of topic " + options.topic); !confirmed)
-      return confirmed;
   Letters letters(session.client(), options.topic, *choice);
   if (auto opened = session.run(letters.open()); !opened) return opened;
+  if (auto confirmed = confirm_drop(io, session, options, *choice, letters); !confirmed) return confirmed;
   if (auto prepared = session.run(letters.prepare(how)); !prepared) return prepared;
   if (!how.drops && how.target.empty() && !letters.is_over())
     print_warning(io, session.wait(kafka_client::redrive_warning(session.client(), options.topic)));
@@ -268,10 +282,10 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   return moved;
 }
 
-Syntax::Take take_letter_offsets(std::vector<kafka_client::LetterRange>& into) {
+Syntax::Take take_letter_offsets(std::vector<kafka_client::OffsetRange>& into) {
   return [&into](const std::string& text) -> Syntax::Taken {
     const char* const end = text.data() + text.size();
-    kafka_client::LetterRange range;
+    kafka_client::OffsetRange range;
     auto read = std::from_chars(text.data(), end, range.first);
     range.last = range.first;
     if (read.ec == std::errc{} && read.ptr != end && *read.ptr == '-')

@@ -13,6 +13,7 @@
 #include "commands/queues/queue_work.h"
 #include "commands/terminal/shared.h"
 #include "kafka_client/jobs/key_order.h"
+#include "kafka_client/jobs/purge.h"
 #include "kafka_client/jobs/queue_json.h"
 #include "kafka_client/jobs/schedules.h"
 
@@ -190,20 +191,32 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
 }
 
 Outcome<void> run_queue_purge(Io& io, Session& session, const QueueOptions& options) {
-  if (auto confirmed = confirm(io, "delete all jobs of queue " + options.name); !confirmed) return confirmed;
-  const auto jobs =
-      run_on_queue(session, kafka_client::purge_queue(session.client(), options.name), "purge", options);
-  if (!jobs) return unexpected(jobs.error());
+  const auto purge = [&](const kafka_client::PurgeChoice& choice) {
+    return run_on_queue(session, kafka_client::purge_queue(session.client(), options.name, choice), "purge",
+                        options);
+  };
+  const auto jobs_of = [&](const kafka_client::Purged& purged) {
+    return fmt::format("{} of queue {}", count_of(static_cast<std::size_t>(purged.jobs), "job"),
+                       options.name);
+  };
+  const auto preview = purge({.is_dry_run = true});
+  if (!preview) return unexpected(preview.error());
+  if (auto confirmed = confirm(io, (preview->cancels ? "cancel " : "delete ") + jobs_of(*preview));
+      !confirmed)
+    return confirmed;
+  const auto purged = purge({.ends = preview->ends});
+  if (!purged) return unexpected(purged.error());
   if (options.json)
-    print_json(io.out, {{"name", options.name}, {"purged", *jobs}});
+    print_json(io.out, {{"name", options.name}, {"purged", purged->jobs}});
   else
-    fmt::print(io.out, "deleted {} of queue {}\n", count_of(static_cast<std::size_t>(*jobs), "job"),
-               options.name);
+    fmt::print(io.out, "{} {}\n", purged->cancels ? "cancelled" : "deleted", jobs_of(*purged));
   return {};
 }
 
 Outcome<void> run_queue_delete(Io& io, Session& session, const QueueOptions& options) {
   print_warning(io, session.wait(kafka_client::schedules_warning(session.client(), options.name)));
+  const std::vector<std::string> topics(1, options.name);
+  print_warning(io, session.wait(kafka_client::readers_warning(session.client(), topics)));
   if (auto confirmed = confirm(io, "delete queue " + options.name); !confirmed) return confirmed;
   auto deleted =
       run_on_queue(session, kafka_client::delete_queue(session.client(), options.name, options.is_forced),

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <utility>
 
 namespace kontiki::commands {
 namespace {
@@ -42,13 +43,14 @@ Outcome<CountedSelection> count_exactly(Session& session, const kafka_client::Qu
   return counted;
 }
 
-Outcome<CountedSelection> count_selection(Io& io, Session& session, const SelectionOptions& options) {
+// The result is not counted yet.
+Outcome<CountedSelection> find_selection(Io& io, Session& session, const SelectionOptions& options) {
   const auto queue = session.run(kafka_client::find_queue(session.client(), options.queue),
                                  fmt::format("count the jobs of the queue '{}'", options.queue));
   if (!queue) return unexpected(queue.error());
   const auto selection = with_stored_error(io, session, *queue, options.selection);
   if (!selection) return unexpected(selection.error());
-  return count_exactly(session, *queue, *selection);
+  return CountedSelection{*queue, *selection};
 }
 
 std::string visible_error(const std::string& error) {
@@ -81,7 +83,9 @@ void warn_of_unknown_errors(Io& io, std::int64_t jobs) {
 }
 
 Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& options) {
-  const auto counted = count_selection(io, session, options);
+  const auto chosen = find_selection(io, session, options);
+  if (!chosen) return unexpected(chosen.error());
+  const auto counted = count_exactly(session, chosen->queue, chosen->selection);
   if (!counted) return unexpected(counted.error());
   warn_of_unknown_errors(io, counted->tally.without_error);
   if (options.json) {
@@ -115,6 +119,21 @@ Outcome<void> confirm_sweep(Io& io, const std::string& action) {
   return asks ? await_yes(io) : Outcome<void>{};
 }
 
+// The result is ready for the real run, which takes only the jobs that this one has found.
+Outcome<kafka_client::JobSweep> preview_sweep(Session& session, const kafka_client::Queue& queue,
+                                              const kafka_client::JobSelection& selection,
+                                              kafka_client::Steer how) {
+  kafka_client::JobSweep sweep{.is_dry_run = true};
+  do {
+    const auto step = session.run(
+        kafka_client::steer_selected_jobs(session.client(), queue, how, selection, INT64_MAX, sweep),
+        fmt::format("count the jobs of the queue '{}'", queue.name));
+    if (!step) return unexpected(step.error());
+  } while (!sweep.cursor.empty());
+  sweep.is_dry_run = false;
+  return sweep;
+}
+
 Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& options) {
   if (options.selection.is_empty())
     return failed(ExitCode::kUsage,
@@ -124,29 +143,36 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
   if (!cancels && (options.selection.state == "ready" || !kafka_client::can_be_run(why.value_or(""))))
     return failed(ExitCode::kUsage,
                   fmt::format("only a job that waits for {} can be run now", kafka_client::kWaitsThatRun));
-  const auto counted = count_selection(io, session, options);
-  if (!counted) return unexpected(counted.error());
-  const std::string action =
-      fmt::format("{} {} of queue {}", cancels ? "cancel" : "run", counted->text(), options.queue);
-  kafka_client::JobSweep sweep;
-  bool has_more = counted->tally.jobs > 0;
-  if (!has_more) sweep.without_error = counted->tally.without_error;
+  const auto chosen = find_selection(io, session, options);
+  if (!chosen) return unexpected(chosen.error());
+  auto previewed = preview_sweep(session, chosen->queue, chosen->selection, options.how);
+  if (!previewed) return unexpected(previewed.error());
+  kafka_client::JobSweep& sweep = *previewed;
+  const std::int64_t total = std::exchange(sweep.steered.found, 0);
+  const std::string all = count_of(static_cast<std::size_t>(total), "job");
+  const std::string action = fmt::format("{} {} of queue {}", cancels ? "cancel" : "run", all, options.queue);
+  if (cancels && sweep.parents > 0)
+    cli::print_notice(io.err, "kontiki: this also cancels the unfinished children of {}\n",
+                      count_of(static_cast<std::size_t>(sweep.parents), "job"));
+  bool has_more = total > 0;
   if (auto confirmed = has_more ? confirm_sweep(io, action) : Outcome<void>{}; !confirmed) return confirmed;
   while (has_more) {
-    auto step = session.run(kafka_client::steer_selected_jobs(session.client(), counted->queue, options.how,
-                                                              counted->selection, kJobsBetweenReports, sweep),
+    auto step = session.run(kafka_client::steer_selected_jobs(session.client(), chosen->queue, options.how,
+                                                              chosen->selection, kJobsBetweenReports, sweep),
                             action, "`kontiki queue job count` shows how many are left");
     has_more = !sweep.cursor.empty();
-    if (has_more || !step)
-      cli::print_notice(io.err, "kontiki: {} of {} done\n", sweep.steered.found, counted->text());
+    if (has_more || !step) cli::print_notice(io.err, "kontiki: {} of {} done\n", sweep.steered.found, all);
     if (!step) return step;
   }
   warn_of_unknown_errors(io, sweep.without_error);
+  if (total > sweep.steered.found)
+    cli::print_notice(io.err, "kontiki: left {} that no longer passed the filter\n",
+                      count_of(static_cast<std::size_t>(total - sweep.steered.found), "job"));
   if (const std::int64_t left = sweep.steered.found - sweep.steered.changed; left > 0)
     cli::print_notice(
         io.err, "kontiki: left {} that {}\n", count_of(static_cast<std::size_t>(left), "job"),
         cancels || (why && why != "delay" && why != "backoff") ? "had ended meanwhile"
-        : counted->queue.rules.has_batches
+        : chosen->queue.rules.has_batches
             ? "did not wait for a delay or a back-off; --why batch runs followers"
             : "did not wait for a delay or a back-off; --why sleep, signal or children ends those waits");
   const std::string jobs = count_of(static_cast<std::size_t>(sweep.steered.changed), "job");

@@ -20,14 +20,12 @@ struct Resource {
   std::int8_t pattern = kAclLiteral;
 };
 
-// "orders-*" means all that begin so, "*" all.
 std::vector<Resource> resources_of(const AclOptions& options) {
   std::vector<Resource> all;
   const auto add = [&](AclResource type, const std::vector<std::string>& names) {
-    for (const std::string& name : names) {
-      const bool is_prefix = name.size() > 1 && name.ends_with('*');
-      all.push_back({static_cast<std::int8_t>(type), is_prefix ? name.substr(0, name.size() - 1) : name,
-                     is_prefix ? kAclPrefixed : kAclLiteral});
+    for (std::string name : names) {
+      const bool is_prefix = metadata::strip_prefix_star(name);
+      all.push_back({static_cast<std::int8_t>(type), name, is_prefix ? kAclPrefixed : kAclLiteral});
     }
   };
   add(AclResource::kTopic, options.topics);

@@ -202,6 +202,7 @@ Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& opt
   }
   for (const std::string& name : options.names)
     print_warning(io, session.wait(kafka_client::topic_deletion_warning(session.client(), name)));
+  print_warning(io, session.wait(kafka_client::readers_warning(session.client(), options.names)));
   Outcome<void> outcome = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {

@@ -1,6 +1,7 @@
 // Consumer groups and share groups: their lag, their members, and moving their offsets.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
+#include "gateway/admin/previews.h"
 #include "gateway/admin/queue_parts.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
@@ -15,6 +16,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <ranges>
 #include <utility>
 
 namespace kontiki::gateway {
@@ -146,38 +148,97 @@ Task<Answer> show_group(Call& call, History& history) {
 Task<Answer> remove_group(Call& call) {
   const std::string name = co_await call.required("name");
   const bool is_forced = co_await call.flag("force");
-  if (!is_forced) co_await kafka_client::refuse_loss_of_events(*call.client, name);
+  call.is_dry_run = co_await call.flag("dry_run");
+  if (!is_forced && !call.is_dry_run) co_await kafka_client::refuse_loss_of_events(*call.client, name);
   const std::string warning =
       co_await kafka_client::group_warning(*call.client, name, kafka_client::GroupChange::kDelete);
+  if (call.is_dry_run) {
+    const Group group = co_await describe_group(*call.client, name);
+    if (!group.members.empty()) co_await check(kafka::ErrorCode::kNonEmptyGroup, "delete the group");
+    const auto previewing =
+        deletion_preview(kafka_client::refuse_loss_of_events(*call.client, name), warning);
+    const json::object preview = co_await previewing;
+    co_return Answer(preview);
+  }
   co_await delete_group(*call.client, name);
   co_return Answer(warned(json::object(), warning));
 }
 
+struct MoveEffect {
+  std::int64_t repeated = 0;
+  std::int64_t skipped = 0;
+};
+
+// As in its lag, a group has not read a partition in which it has no offset. A share group finishes messages in any order.
+Task<MoveEffect> effect_of_move(Client& client, const Group& group,
+                                const std::vector<TopicPartition>& partitions, const Offsets& targets) {
+  const Offsets starts = co_await offsets_at(client, partitions, kBeginning);
+  const kafka_client::LogEnds ends = co_await kafka_client::ends_with_gaps(client, partitions);
+  MoveEffect effect;
+  for (const TopicPartition& one : partitions) {
+    const OffsetGaps& gaps = ends.gaps_of(one);
+    const auto known = group.offsets.find(one);
+    const std::int64_t now =
+        std::max(known == group.offsets.end() ? -1 : known->second.offset, starts.at(one));
+    const std::int64_t target = std::max(targets.at(one), starts.at(one)), end = ends.offsets.at(one);
+    if (!group.is_share() || known == group.offsets.end()) {
+      effect.repeated += gaps.messages_in(Offset(target), Offset(now));
+      effect.skipped += gaps.messages_in(Offset(now), Offset(target));
+      continue;
+    }
+    const auto before = co_await kafka_client::unfinished_ranges(client, group.name, one, now, target, gaps);
+    const auto behind = co_await kafka_client::unfinished_ranges(client, group.name, one, target, end, gaps);
+    effect.skipped += kafka_client::count_offsets(before);
+    effect.repeated += gaps.messages_in(Offset(target), Offset(end)) - kafka_client::count_offsets(behind);
+  }
+  co_return effect;
+}
+
+// The offsets of a dry run take the place of those at `moment`, which may have moved on since.
+Task<Offsets> targets_of_move(Client& client, const std::vector<TopicPartition>& partitions,
+                              std::int64_t moment, const std::vector<std::int64_t>& previewed) {
+  const Offsets found = co_await offsets_at(client, partitions, previewed.empty() ? moment : kEnd);
+  if (previewed.empty()) co_return found;
+  Offsets targets;
+  for (const auto& [one, offset] : std::views::zip(partitions, previewed))
+    if (offset <= found.at(one)) targets[one] = offset;
+  if (targets.size() != partitions.size() || previewed.size() != partitions.size())
+    co_await refuse(Code::kConflict, "The topic has changed since the preview. Preview the rewind again.");
+  co_return targets;
+}
+
 Task<Answer> rewind_group(Call& call) {
   const std::string name = co_await call.required("name");
-  const json::value body = co_await call.json_body("topic to dry_run");
+  const json::value body = co_await call.json_body("topic to dry_run new_offsets repeated_max skipped_max");
   std::string error;
   const JsonFields fields(body, error);
   const std::string topic_name(fields.text("topic"));
   const std::string to(fields.text("to"));
   call.is_dry_run = fields.flag("dry_run");
+  std::vector<std::int64_t> previewed;
+  if (fields.has("new_offsets")) previewed = offsets_in(fields, "new_offsets");
+  const auto bound = [&fields](std::string_view field) {
+    return fields.has(field) ? fields.number(field, 0, INT64_MAX) : INT64_MAX;
+  };
+  const MoveEffect most{bound("repeated_max"), bound("skipped_max")};
   co_await check_body(error);
   call.change = fmt::format("topic {} to {}", topic_name, to);
   const std::int64_t moment = co_await parse_moment("to", to, call.services.loop.clock.wall_ms());
   Group group = co_await describe_group(*call.client, name);
   const TopicRef topic = co_await call.client->topic(topic_name);
   const auto partitions = partitions_of(*topic);
-  const Offsets targets = co_await offsets_at(*call.client, partitions, moment);
-  const kafka_client::LogEnds ends = co_await kafka_client::ends_with_gaps(*call.client, partitions);
-  std::int64_t repeated = 0, skipped = 0;
+  const Offsets targets = co_await targets_of_move(*call.client, partitions, moment, previewed);
+  const MoveEffect effect = co_await effect_of_move(*call.client, group, partitions, targets);
+  if (effect.repeated > most.repeated || effect.skipped > most.skipped)
+    co_await refuse(
+        Code::kConflict,
+        fmt::format("The group has moved since the preview: it would now read {} messages again, and "
+                    "skip {}. Stop its consumers or workers, and preview the rewind again.",
+                    effect.repeated, effect.skipped));
   GroupOffsets moved;
   json::array shown;
   for (const auto& [one, offset] : targets) {
     moved[one].offset = offset;
-    if (const Offset before(group.offsets[one].offset); before >= Offset(0)) {
-      repeated += ends.gaps_of(one).messages_in(Offset(offset), before);
-      skipped += ends.gaps_of(one).messages_in(before, Offset(offset));
-    }
     shown.push_back(json::object{{"partition", one.partition},
                                  {"offset", number_json(group.offsets[one].offset)},
                                  {"new_offset", offset}});
@@ -190,7 +251,8 @@ Task<Answer> rewind_group(Call& call) {
       co_await check(kafka::ErrorCode::kNonEmptyGroup, "move the offsets of the group");
     co_await move_offsets(*call.client, name, group.is_share(), moved);
   }
-  json::object rewound{{"partitions", std::move(shown)}, {"repeated", repeated}, {"skipped", skipped}};
+  json::object rewound{
+      {"partitions", std::move(shown)}, {"repeated", effect.repeated}, {"skipped", effect.skipped}};
   co_return Answer(warned(std::move(rewound), warning));
 }
 
@@ -201,7 +263,7 @@ void add_group_routes(Routes& routes, History& history) {
               "filter skip limit sort topic without_members subscriptions", show_groups});
   routes.add({"GET", "/api/group", Effect::kReads, "name skip limit sort",
               [&history](Call& call) { return show_group(call, history); }});
-  routes.add({"DELETE", "/api/group", Effect::kChanges, "name force", remove_group});
+  routes.add({"DELETE", "/api/group", Effect::kChanges, "name force dry_run", remove_group});
   routes.add({"POST", "/api/group/rewind", Effect::kChanges, "name", rewind_group});
 }
 

@@ -1,5 +1,6 @@
 // The single jobs of a queue, and its figures.
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/previews.h"
 #include "gateway/admin/text_filters.h"
 #include "gateway/messages/job_to_add.h"
 #include "kafka_client/jobs/job_json.h"
@@ -11,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +23,8 @@ namespace {
 constexpr std::size_t kJobsAnswerBytes = 4u << 20;
 constexpr std::size_t kSteeredIdsMax = 100;
 constexpr std::size_t kSteeredPlacesMax = 1000;
+// The ranges of so many jobs fit into the body of the change.
+constexpr std::int64_t kPreviewedJobsMax = 10'000;
 
 Outcome<kafka_client::JobSelection> with_encoded_key(kafka_client::JobSelection selection,
                                                      const std::optional<std::string>& base64) {
@@ -78,12 +82,18 @@ Task<Answer> count_queue_jobs(Call& call) {
 }
 
 Task<Answer> steer_all_queue_jobs(Call& call, kafka_client::Steer how) {
-  const json::value body = co_await call.json_body("where limit cursor");
+  const json::value body = co_await call.json_body("where limit cursor dry_run ranges");
   std::string error;
   const JsonFields fields(body, error);
   const kafka_client::JobSelection selection = co_await selection_in_body(fields.field("where"));
-  const std::int64_t limit = fields.has("limit") ? fields.number("limit", 1, INT64_MAX) : INT64_MAX;
-  kafka_client::JobSweep sweep;
+  std::int64_t limit = fields.has("limit") ? fields.number("limit", 1, INT64_MAX) : INT64_MAX;
+  call.is_dry_run = fields.flag("dry_run");
+  kafka_client::JobSweep sweep{.is_dry_run = call.is_dry_run};
+  if (call.is_dry_run) limit = std::min(limit, kPreviewedJobsMax);
+  // A null must not widen the selection.
+  if (body.get_object().contains("ranges"))
+    sweep.ranges = kafka_client::joined_ranges(ranges_in(fields, error));
+  if (call.is_dry_run && !sweep.ranges.empty()) fields.reject("ranges", "left out in a dry run");
   if (fields.has("cursor")) sweep.cursor = fields.text("cursor");
   co_await check_body(error);
   call.change = json_text(body);
@@ -94,7 +104,12 @@ Task<Answer> steer_all_queue_jobs(Call& call, kafka_client::Steer how) {
   if (!steered && sweep.steered.changed > 0)
     steered.error().message += fmt::format(" Jobs that were changed before that: {}.", sweep.steered.changed);
   co_await std::move(steered);
-  co_return Answer(kafka_client::sweep_json(sweep));
+  json::object shown = kafka_client::sweep_json(sweep);
+  if (call.is_dry_run) {
+    shown["ranges"] = ranges_json(sweep.ranges);
+    shown["parents"] = sweep.parents;
+  }
+  co_return Answer(std::move(shown));
 }
 
 Task<Answer> list_queue_jobs(Call& call) {

@@ -1,5 +1,6 @@
 // Dead letters: their counts by reason, and sending them back or dropping them.
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/previews.h"
 #include "gateway/admin/text_filters.h"
 #include "gateway/admin/warned.h"
 #include "gateway/messages/search.h"
@@ -109,6 +110,7 @@ Task<Answer> show_dead_letters(Call& call) {
   for (const kafka_client::ErrorCounts::Row& row : rows) reasons.push_back(letter_reason_json(row, examples));
   json::object shown{{"reasons", std::move(reasons)},
                      {"read", json::object{{"messages", messages}, {"bytes", bytes}}},
+                     {"ranges", ranges_json(letters.ranges())},
                      {"is_complete", letters.is_over() && !letters.has_late_letters()}};
   if (letters.lost().count() > 0) shown["lost_offsets"] = letters.lost().count();
   if (letters.without_value() > 0) shown["without_value"] = letters.without_value();
@@ -124,27 +126,21 @@ kafka_client::LetterChoice letter_choice_in(const json::value& body, const JsonF
   for (const kafka_client::TextFilterField& field : kafka_client::kTextFilterFields)
     if (body.is_object() && body.get_object().contains(field.json))
       choice.text.*field.text = fields.text(field.json);
-  if (!fields.has("ranges")) return choice;
-  for (const json::value& one : fields.array("ranges")) {
-    const JsonFields range(one, error);
-    const auto partition = static_cast<std::int32_t>(range.number("partition", 0, INT32_MAX));
-    const std::int64_t first = range.number("first", 0, kafka_client::LetterRange::kLastMax);
-    choice.ranges.push_back(
-        {partition, first, range.number("last", first, kafka_client::LetterRange::kLastMax)});
-  }
-  if (choice.ranges.empty()) fields.reject("ranges", "at least one range, or left out");
+  if (fields.has("ranges")) choice.ranges = ranges_in(fields, error);
   return choice;
 }
 
 Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const std::string names =
-      std::string("reason name value_contains error_contains error_like batch after topic ranges") +
+      std::string("reason name value_contains error_contains error_like batch after topic ranges dry_run") +
       (drops ? "" : " to with_expired from_start");
   const json::value body = co_await call.json_body(names);
   std::string error;
   const JsonFields fields(body, error);
+  call.is_dry_run = fields.flag("dry_run");
   const kafka_client::LetterMove how{.drops = drops,
                                      .target = fields.has("to") ? std::string(fields.text("to")) : "",
+                                     .is_dry_run = call.is_dry_run,
                                      .passes_followers = true,
                                      .with_expired = fields.flag("with_expired"),
                                      .from_start = fields.flag("from_start"),
@@ -165,19 +161,25 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const Task<> continuing = letters.continue_flows(how);
   Outcome<> continued = co_await attempt(continuing);
   if (letters.moved() > 0) call.change = fmt::format("{} letters", letters.moved());
-  co_await std::move(moved);
+  // The real run stops at the same letter, and then fails.
+  const bool would_stop = call.is_dry_run && letters.refusal();
+  if (would_stop)
+    warning = fmt::format(
+        "The letter at offset {} of partition {} cannot be put back, so the redrive stops there: {}.",
+        letters.refusal()->offset, letters.refusal()->partition, letters.refusal()->why);
+  else
+    co_await std::move(moved);
   co_await std::move(continued);
   // A client repeats the request with the rest, and must not do so for ever.
   if (letters.has_late_letters() && letters.is_over() && letters.moved() == 0)
     co_await refuse(Code::kUnavailable, fmt::format("The {} is incomplete: {}.", drops ? "drop" : "redrive",
                                                     kafka_client::kLateLetters));
   json::object answer{{"count", letters.moved()},
-                      {"is_complete", letters.is_over() && !letters.has_late_letters()}};
+                      {"is_complete", would_stop || (letters.is_over() && !letters.has_late_letters())}};
+  if (call.is_dry_run) answer["ranges"] = ranges_json(letters.ranges());
   if (letters.without_value() > 0) answer["without_value"] = letters.without_value();
   if (letters.flows().kept() > 0) answer["kept"] = letters.flows().kept();
-  const auto warn = [&warning](const std::string& text) {
-    warning += (warning.empty() || text.empty() ? "" : " ") + text;
-  };
+  const auto warn = [&warning](const std::string& text) { kafka_client::append_sentence(warning, text); };
   warn(letters.flows().kept_text());
   // Without a filter, a further request reaches the other letters.
   const bool is_narrow = choice.reason || !choice.text.is_empty() || letters.is_over();
@@ -190,11 +192,7 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     answer["expired"] = letters.expired();
     warn(kafka_client::expired_letters_text(letters.expired()) + ".");
   }
-  json::array rest;
-  for (const kafka_client::LetterRange& range : letters.rest())
-    rest.push_back(
-        json::object{{"partition", range.partition}, {"first", range.first}, {"last", range.last}});
-  if (!rest.empty()) answer["rest"] = std::move(rest);
+  if (const auto rest = letters.rest(); !rest.empty() && !would_stop) answer["rest"] = ranges_json(rest);
   if (!drops && how.target.empty() && letters.moved() > 0) {
     const std::string of_readers = co_await kafka_client::redrive_warning(*call.client, call.arguments[0]);
     warn(of_readers);

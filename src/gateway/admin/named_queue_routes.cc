@@ -1,8 +1,10 @@
 // Queues: their list and counts; making, changing, purging, pausing and deleting them.
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/previews.h"
 #include "gateway/admin/queue_changes.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/warned.h"
+#include "kafka_client/jobs/purge.h"
 #include "kafka_client/jobs/queue_json.h"
 
 #include <fmt/format.h>
@@ -37,22 +39,37 @@ Task<Answer> show_queue(Call& call) {
 }
 
 Task<Answer> post_queue(Call& call) {
-  const std::string known = "name " + new_queue_fields();
+  const std::string known = "name dry_run " + new_queue_fields();
   const json::value body = co_await call.json_body(known);
   std::string error;
-  const std::string name(JsonFields(body, error).text("name"));
+  const JsonFields fields(body, error);
+  const std::string name(fields.text("name"));
+  call.is_dry_run = fields.flag("dry_run");
   co_await check_body(error);
-  const kafka_client::NewQueue wanted = co_await new_queue_in(body, name);
+  kafka_client::NewQueue wanted = co_await new_queue_in(body, name);
+  wanted.change.is_dry_run = call.is_dry_run;
   call.change = json_text(body);
   const ChangedQueue made = co_await make_queue(*call.client, wanted);
   co_return Answer(warned(kafka_client::queue_json(made.queue), made.warning));
 }
 
 Task<Answer> patch_queue(Call& call) {
-  const std::string known = queue_change_fields();
+  const std::string known = "dry_run " + queue_change_fields();
   const json::value body = co_await call.json_body(known);
-  const kafka_client::QueueChange change = co_await queue_change_in(body);
+  kafka_client::QueueChange change = co_await queue_change_in(body);
+  std::string error;
+  call.is_dry_run = change.is_dry_run = JsonFields(body, error).flag("dry_run");
+  co_await check_body(error);
   call.change = json_text(body);
+  if (call.is_dry_run) {
+    const kafka_client::Queue queue =
+        co_await kafka_client::alter_queue(*call.client, call.arguments[0], change);
+    const SettingChanges settings = co_await kafka_client::settings_of(change);
+    const json::object effect = co_await settings_effect(*call.client, call.arguments[0], settings);
+    json::object shown = kafka_client::queue_json(queue);
+    shown.insert(effect.begin(), effect.end());
+    co_return Answer(std::move(shown));
+  }
   const ChangedQueue changed = co_await change_queue(*call.client, call.arguments[0], change);
   co_return Answer(warned(kafka_client::queue_json(changed.queue), changed.warning));
 }
@@ -65,16 +82,46 @@ Task<Answer> pause_queue(Call& call, bool is_paused) {
 }
 
 Task<Answer> empty_queue(Call& call) {
-  co_await call.json_body("");
-  const std::int64_t jobs = co_await kafka_client::purge_queue(*call.client, call.arguments[0]);
-  call.change = fmt::format("{} jobs", jobs);
-  co_return Answer(json::object{{"name", call.arguments[0]}, {"purged", jobs}});
+  const json::value body = co_await call.json_body("dry_run ends");
+  std::string error;
+  const JsonFields fields(body, error);
+  call.is_dry_run = fields.flag("dry_run");
+  kafka_client::PurgeChoice choice{.is_dry_run = call.is_dry_run};
+  // A null must not widen the purge.
+  if (body.get_object().contains("ends")) choice.ends = offsets_in(fields, "ends");
+  co_await check_body(error);
+  const kafka_client::Purged purged =
+      co_await kafka_client::purge_queue(*call.client, call.arguments[0], choice);
+  call.change = fmt::format("{} jobs", purged.jobs);
+  json::object shown{{"name", call.arguments[0]}, {"purged", purged.jobs}};
+  if (call.is_dry_run) {
+    shown["cancels"] = purged.cancels;
+    shown["ends"] = json::array(purged.ends.begin(), purged.ends.end());
+  }
+  co_return Answer(std::move(shown));
+}
+
+Task<> spare_queue(Client& client, const std::string& name) {
+  co_await kafka_client::plan_queue_deletion(client, name, false);
 }
 
 Task<Answer> remove_queue(Call& call) {
+  const std::string& name = call.arguments[0];
   const bool is_forced = co_await call.flag("force");
-  co_await kafka_client::delete_queue(*call.client, call.arguments[0], is_forced);
-  co_return Answer(json::object());
+  call.is_dry_run = co_await call.flag("dry_run");
+  if (!call.is_dry_run) {
+    co_await kafka_client::delete_queue(*call.client, name, is_forced);
+    co_return Answer(json::object());
+  }
+  const std::vector<std::string> topics =
+      co_await kafka_client::plan_queue_deletion(*call.client, name, true);
+  std::string warning = co_await kafka_client::topic_deletion_warning(*call.client, name);
+  const std::string of_readers = co_await kafka_client::readers_warning(*call.client, topics);
+  kafka_client::append_sentence(warning, of_readers);
+  const auto previewing = deletion_preview(spare_queue(*call.client, name), warning);
+  json::object preview = co_await previewing;
+  preview["topics"] = json::array(topics.begin(), topics.end());
+  co_return Answer(std::move(preview));
 }
 
 }  // namespace

@@ -82,16 +82,27 @@ Task<Answer> show_waiting(Call& call) {
 }
 
 Task<Answer> cancel_waiting(Call& call) {
-  const json::value body = co_await call.json_body("id");
+  const json::value body = co_await call.json_body("id partition offset");
   std::string error;
   kafka::CancelDelayedRequest request;
   request.topic = call.arguments[0];
-  call.change = JsonFields(body, error).text("id");
-  request.id = Slice::copy_of(call.change);
+  const JsonFields fields(body, error);
+  const bool has_place = fields.has("partition") || fields.has("offset");
+  if (has_place) {
+    request.partition = static_cast<std::int32_t>(fields.number("partition", 0, INT32_MAX));
+    request.offset = fields.number("offset", 0, INT64_MAX);
+  }
+  if (fields.has("id") || !has_place) request.id = Slice::copy_of(fields.text("id"));
+  call.change = has_place ? fmt::format("partition {}, offset {}", request.partition, request.offset)
+                          : std::string(fields.text("id"));
   request.token = static_cast<std::int64_t>(std::hash<std::string>()(random_token()) | 1);
   co_await check_body(error);
   const TopicRef topic = co_await call.client->topic(request.topic);
-  const auto partitions = partitions_of(*topic);
+  auto partitions = partitions_of(*topic);
+  if (has_place) {
+    const TopicPartition named = co_await partition_in(*topic, request.partition);
+    partitions.assign(1, named);
+  }
   bool was_waiting = false;
   for (const TopicPartition& one : partitions) {
     request.partition = one.partition;

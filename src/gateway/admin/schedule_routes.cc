@@ -69,10 +69,14 @@ Task<Answer> define_one_schedule(Call& call, std::string_view action) {
   const bool is_named_by_path = action == ScheduleChange::kReplace;
   const std::string known =
       fmt::format("{}queue cron every every_ms zone value key priority paused skip_unfinished",
-                  is_named_by_path ? "" : "name ");
+                  is_named_by_path ? "must_exist " : "name ");
   json::value body = co_await call.json_body(known);
   if (is_named_by_path) body.get_object()["name"] = call.arguments[0];
   const kafka::Schedule wanted = co_await schedule_in_body(body);
+  std::string error;
+  const bool must_exist = JsonFields(body, error).flag("must_exist");
+  co_await check_body(error);
+  if (must_exist) co_await kafka_client::find_schedule(*call.client, wanted.name);
   json::value without_value = body;  // the log has no contents of jobs
   without_value.get_object().erase("value");
   without_value.get_object().erase("key");
@@ -101,9 +105,22 @@ Task<Answer> delete_one_schedule(Call& call) {
 }
 
 Task<Answer> run_one_schedule(Call& call) {
-  co_await call.json_body("");
+  const json::value body = co_await call.json_body("dry_run run");
+  std::string error;
+  const JsonFields fields(body, error);
+  call.is_dry_run = fields.flag("dry_run");
+  const std::int64_t run = fields.has("run") ? fields.number("run", 1, INT64_MAX) : 0;
+  co_await check_body(error);
+  if (call.is_dry_run) {
+    const kafka_client::Schedule found =
+        co_await kafka_client::find_schedule(*call.client, call.arguments[0]);
+    json::object shown = kafka_client::schedule_json(found);
+    const std::int64_t next = co_await kafka_client::next_run_of(*call.client, found);
+    shown["run"] = next;
+    co_return Answer(std::move(shown));
+  }
   const kafka_client::Schedule schedule =
-      co_await kafka_client::run_schedule(*call.client, call.arguments[0]);
+      co_await kafka_client::run_schedule(*call.client, call.arguments[0], run);
   co_return Answer(kafka_client::schedule_json(schedule));
 }
 

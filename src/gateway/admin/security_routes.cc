@@ -37,12 +37,19 @@ Task<std::string> user_in_query(Call& call) {
 
 Task<Answer> set_password(Call& call) {
   const std::string name = co_await user_in_query(call);
-  const json::value body = co_await call.json_body("password");
+  const json::value body = co_await call.json_body("password must_exist");
   std::string error;
   const JsonFields fields(body, error);
   const std::string_view password = fields.text("password");
   if (password.empty()) fields.reject("password", "a text that is not empty");
+  const bool must_exist = fields.flag("must_exist");
   co_await check_body(error);
+  if (fields.has("must_exist")) {
+    const ScramCredentials stored = co_await call.services.broker.credentials_of(name);
+    if (must_exist && stored.empty()) co_await refuse(Code::kNotFound, "The user does not exist.");
+    if (!must_exist && !stored.empty())
+      co_await refuse(Code::kConflict, "The user exists already. Set its password, or choose another name.");
+  }
   co_await kafka_client::store_password(*call.client, name, password);
   co_return Answer(json::object());
 }
@@ -80,18 +87,18 @@ Task<Rule> rule_in_body(Call& call, bool is_new) {
   const auto host = is_new ? metadata::acl_host(written_host) : written_host;
   const std::string user(fields.text("user"));
   const std::string principal = metadata::principal_of(is_new ? metadata::without_user_prefix(user) : user);
-  const std::string name(resource == metadata::AclResource::kCluster && is_new ? metadata::kClusterName
-                                                                               : fields.text("name"));
-  const bool is_prefix = fields.flag("is_prefix");
+  std::string name(resource == metadata::AclResource::kCluster && is_new ? metadata::kClusterName
+                                                                         : fields.text("name"));
+  const bool has_star = is_new && metadata::strip_prefix_star(name);
+  const bool is_prefix = fields.flag("is_prefix") || has_star;
   const bool allows = fields.flag("allow");
   if (!fields.has("allow")) fields.reject("allow", "true or false");
   if (!operation)
     fields.reject("operation", fmt::format("one of {}", fmt::join(metadata::acl_operation_names(), ", ")));
   if (!resource) fields.reject("resource", "topic, group, cluster or transactional-id");
   if (!host) fields.reject("host", "* or one IP address, or a range such as 10.1.0.0/16");
-  if (is_new && resource == metadata::AclResource::kTopic && name.contains('*') &&
-      (is_prefix || name != metadata::kAnyName))
-    fields.reject("name", "* or a name without *; \"is_prefix\" takes all names that begin so");
+  if (is_new && name.contains('*') && (is_prefix || name != metadata::kAnyName))
+    fields.reject("name", "*, a name, or the beginning of names with one * at its end");
   co_await check_body(error);
   if (is_new && !metadata::applies(*operation, *resource))
     co_await refuse(
@@ -139,6 +146,10 @@ Task<Answer> remove_rule(Call& call) {
   const std::string user = metadata::without_user_prefix(rule.principal);
   if (!is_deleted && metadata::without_user_prefix(user) != user) {
     rule.principal = user;
+    is_deleted = co_await delete_rule(*call.client, rule);
+  }
+  if (!is_deleted && metadata::strip_prefix_star(rule.resource_name)) {
+    rule.resource_pattern_type = metadata::kAclPrefixed;
     is_deleted = co_await delete_rule(*call.client, rule);
   }
   if (!is_deleted) co_await refuse(Code::kNotFound, "The cluster has no such rule.");

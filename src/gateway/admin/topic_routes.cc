@@ -1,11 +1,11 @@
 // Topics: their list, their partitions, their settings; making and deleting them.
 #include "cli/units.h"
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/previews.h"
 #include "gateway/admin/queue_parts.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
 #include "gateway/admin/warned.h"
-#include "kafka_client/jobs/key_order.h"
 #include "kafka_client/jobs/unfinished_work.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/removal.h"
@@ -161,10 +161,30 @@ Task<Answer> make_topic(Call& call) {
       {"name", made.name}, {"partitions", made.partitions}, {"replication_factor", made.replication_factor}});
 }
 
+// `topics` has only this one.
+Task<Answer> preview_topic_deletion(Client& client, const std::vector<std::string>& topics,
+                                    std::string warning) {
+  const TopicRef topic = co_await client.current_topic(topics[0]);
+  co_await kafka_client::check_may_delete(client, topics);
+  const std::string of_readers = co_await kafka_client::readers_warning(client, topics);
+  kafka_client::append_sentence(warning, of_readers);
+  const auto previewing = deletion_preview(kafka_client::refuse_loss_by_deletion(client, topics[0]), warning);
+  json::object preview = co_await previewing;
+  const std::vector<TopicPartition> partitions = partitions_of(*topic);
+  const Extents extents = co_await extents_of(client, partitions);
+  std::int64_t messages = 0;
+  for (const auto& one : extents.messages) messages += one.second;
+  preview["messages"] = number_json(extents.messages.size() == partitions.size() ? messages : -1);
+  co_return Answer(std::move(preview));
+}
+
 Task<Answer> remove_topic(Call& call) {
   const bool is_forced = co_await call.flag("force");
-  if (!is_forced) co_await kafka_client::refuse_loss_by_deletion(*call.client, call.arguments[0]);
-  const std::string warning = co_await kafka_client::topic_deletion_warning(*call.client, call.arguments[0]);
+  call.is_dry_run = co_await call.flag("dry_run");
+  const std::vector<std::string> topics(1, call.arguments[0]);
+  if (!is_forced && !call.is_dry_run) co_await kafka_client::refuse_loss_by_deletion(*call.client, topics[0]);
+  std::string warning = co_await kafka_client::topic_deletion_warning(*call.client, topics[0]);
+  if (call.is_dry_run) co_return co_await preview_topic_deletion(*call.client, topics, warning);
   co_await delete_topic(*call.client, call.arguments[0]);
   co_return Answer(warned(json::object(), warning));
 }
@@ -192,22 +212,9 @@ Task<Answer> alter_settings(Call& call) {
   call.is_dry_run = fields.flag("dry_run");
   co_await check_body(error);
   call.change = text_of(changes);
-  std::string warning = co_await kafka_client::guard_key_order(*call.client, call.arguments[0], changes);
-  const std::string of_delivery =
-      co_await kafka_client::delivery_warning(*call.client, call.arguments[0], changes);
-  warning += (warning.empty() || of_delivery.empty() ? "" : " ") + of_delivery;
-  const bool affects_retention = metadata::RemovalPreview::is_needed(changes);
-  metadata::Removal removal{-1, -1};
-  if (affects_retention) {
-    const auto counting = preview_removal(*call.client, call.arguments[0], changes);
-    const auto counted = co_await attempt(counting);
-    removal = counted.value_or(removal);  // a partition without a leader stops no change
-  }
-  const json::object effect{{"affects_retention", affects_retention},
-                            {"removes_messages", number_json(removal.removed)},
-                            {"compacts_messages", number_json(removal.compacted)}};
+  const json::object effect = co_await settings_effect(*call.client, call.arguments[0], changes);
   co_await change_settings(*call.client, SettingsOf::kTopic, call.arguments[0], changes, call.is_dry_run);
-  co_return Answer(warned(effect, warning));
+  co_return Answer(effect);
 }
 
 }  // namespace
@@ -236,7 +243,7 @@ void add_topic_routes(Routes& routes) {
   routes.add({"GET", "/api/topics", Effect::kReads, "filter skip limit sort kind", list_topics});
   routes.add({"POST", "/api/topics", Effect::kChanges, "", make_topic});
   routes.add({"GET", "/api/topics/{}", Effect::kReads, "skip limit", show_topic});
-  routes.add({"DELETE", "/api/topics/{}", Effect::kChanges, "force", remove_topic});
+  routes.add({"DELETE", "/api/topics/{}", Effect::kChanges, "force dry_run", remove_topic});
   routes.add({"GET", "/api/topics/{}/settings", Effect::kReads, "", show_settings});
   routes.add({"PATCH", "/api/topics/{}/settings", Effect::kChanges, "", alter_settings});
 }

@@ -1,13 +1,10 @@
 // POST /queues/{queue}/add: stores jobs in a queue. A caller may repeat the request if its jobs have tokens.
 // POST /topics/{topic}/publish does the same with events, in any topic.
-#include "base/bytes_io.h"
 #include "gateway/messages/first_use.h"
 #include "gateway/messages/grown_queues.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_to_add.h"
 #include "gateway/messages/screening.h"
-#include "kafka/job_headers.h"
-#include "kafka/partitioner.h"
 
 #include <boost/json/monotonic_resource.hpp>
 #include <fmt/format.h>
@@ -37,20 +34,6 @@ std::optional<std::string> objection_to_event(const JobToAdd& event, const metad
   return objection_to_fields(topic, event.key.has_value(), now_ms, now_ms);
 }
 
-// Every broker has to send a repeat to the partition that knows its token.
-std::optional<std::int64_t> partition_of_token(const JobToAdd& job, std::size_t partitions) {
-  if (job.key || job.token.empty() || partitions == 1) return std::nullopt;
-  return kafka::partition_of_key(kafka::Partitioner::kMurmur2, as_bytes(job.token), partitions);
-}
-
-void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& record) {
-  ByteWriter routed;
-  routed.fixed(static_cast<std::uint32_t>(
-      queue.stored.contains(token) ? 0 : queue.topic->partitions.size() + queue.partitioner_changes));
-  routed.raw(as_bytes(token));
-  record.add({kafka::kRoutedTokenHeader, routed.bytes()});
-}
-
 Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& queue, std::int64_t now_ms,
                    Producer& producer) {
   if (!queue.settings->queue.rules)
@@ -61,12 +44,7 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   // The queue would refuse this job only after it has stored the record batches before it.
   if (job.key && job.keeps_place && job.batches.after && queue.settings->queue.rules->is_ordered)
     return refuse(Code::kBadRequest, fmt::format("Job {} is refused: {}.", place, kMistakeOfKeyedFollower));
-  // A stored job only fetches its first answer. Its key may belong into another partition by now.
-  const auto stored = queue.stored.find(job.token);
-  const auto added =
-      stored != queue.stored.end()
-          ? producer.add(stored->second, now_ms, std::nullopt, job.value)
-          : producer.add(partition_of_token(job, queue.topic->partitions.size()), now_ms, job.key, job.value);
+  const auto added = add_by_token(producer, queue, job.token, std::nullopt, now_ms, job.key, job.value);
   if (!added) return unexpected(added.error());
   NewRecord& record = **added;
   add_option_headers(job, record);
@@ -160,8 +138,7 @@ Task<Answer> add_jobs(Call& call, AddTarget target, std::size_t turn, GrownQueue
   const Slice body = co_await call.uncounted_body();
   co_await call.hold_for_all_values(body);
   QueueToWrite queue = co_await queue_to_write(*call.client, call.arguments[0], target);
-  if ((queue.may_have_grown || queue.partitioner_changes > 0) &&
-      !grown.is_settled(queue.topic, queue.partitioner_changes)) {
+  if (queue.must_find_tokens(grown)) {
     std::vector<std::string> tokens;
     const Task<> listing =
         call.work_on_body(body.size(), [&] { return list_tokens(body.text(), queue, tokens); });

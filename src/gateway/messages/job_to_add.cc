@@ -1,5 +1,6 @@
 #include "gateway/messages/job_to_add.h"
 
+#include "base/bytes_io.h"
 #include "base/utf8.h"
 #include "gateway/messages/first_use.h"
 #include "kafka/job_headers.h"
@@ -131,6 +132,27 @@ void add_option_headers(const JobToAdd& job, NewRecord& record) {
   if (!job.ttl_ms.empty()) record.add({kTtlHeader, as_bytes(job.ttl_ms)});
   if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
   if (!job.unique_id.empty()) record.add({kafka::kUniqueIdHeader, as_bytes(job.unique_id)});
+}
+
+Outcome<NewRecord*> add_by_token(Producer& producer, const QueueToWrite& queue, std::string_view token,
+                                 std::optional<std::int64_t> partition, std::int64_t time_ms,
+                                 std::optional<std::string_view> key, std::optional<std::string_view> value) {
+  // A stored job only fetches its first answer. Its key may belong into another partition by now.
+  if (const auto stored = queue.stored.find(token); stored != queue.stored.end())
+    return producer.add(stored->second, time_ms, queue.settings->is_compacted ? key : std::nullopt, value);
+  // Every broker has to send a repeat to the same partition.
+  const std::size_t partitions = queue.topic->partitions.size();
+  if (!partition && !key && !token.empty() && partitions > 1)
+    partition = kafka::partition_of_key(kafka::Partitioner::kMurmur2, as_bytes(token), partitions);
+  return producer.add(partition, time_ms, key, value);
+}
+
+void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& record) {
+  ByteWriter routed;
+  routed.fixed(static_cast<std::uint32_t>(
+      queue.stored.contains(token) ? 0 : queue.topic->partitions.size() + queue.partitioner_changes));
+  routed.raw(as_bytes(token));
+  record.add({kafka::kRoutedTokenHeader, routed.bytes()});
 }
 
 Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTarget target) {

@@ -39,6 +39,10 @@ struct QueueToWrite : TopicToWrite {
   bool may_have_grown = false;
   std::uint32_t partitioner_changes = 0;
   PartitionsOfTokens stored = {};  // those of this request, while a growth has not settled
+
+  bool must_find_tokens(const GrownQueues& grown) const {
+    return (may_have_grown || partitioner_changes > 0) && !grown.is_settled(topic, partitioner_changes);
+  }
 };
 
 // It sets `error` if the object has a field that is not `known`.
@@ -57,6 +61,12 @@ void for_each_feature(const JobToAdd& job, const auto& visit) {
 std::optional<std::string> objection_to_options(const JobToAdd& job, const QueueToWrite& queue);
 // These are all headers of the job but its token.
 void add_option_headers(const JobToAdd& job, NewRecord& record);
+
+// Producer::add(), in the partition that knows the token if this is a repeat. The token may be empty.
+Outcome<NewRecord*> add_by_token(Producer& producer, const QueueToWrite& queue, std::string_view token,
+                                 std::optional<std::int64_t> partition, std::int64_t time_ms,
+                                 std::optional<std::string_view> key, std::optional<std::string_view> value);
+void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& record);
 
 // Unlike topic_to_write(), it creates nothing.
 Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTarget target);

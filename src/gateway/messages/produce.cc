@@ -3,6 +3,7 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/first_use.h"
 #include "gateway/messages/handlers.h"
+#include "gateway/messages/job_to_add.h"
 #include "gateway/messages/proxy_routes.h"
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
@@ -93,33 +94,52 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   co_return v2_report(outcomes);
 }
 
-Task<Answer> produce_one(Call& call, std::size_t turn) {
+// Without a token, the result has settings only if a feature needs them.
+Task<QueueToWrite> target_of_one(Call& call, const std::string& token, bool has_features,
+                                 GrownQueues& grown) {
+  const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
+  if (token.empty()) {
+    AppliedTopic applied;
+    if (has_features) applied = co_await applied_topic(*call.client, call.arguments[0]);
+    QueueToWrite plain{{topic, std::move(applied.settings), applied.level}};
+    co_return plain;
+  }
+  QueueToWrite to = co_await queue_to_write(*call.client, call.arguments[0], AddTarget::kAnyTopic);
+  const std::vector<std::string> tokens(1, token);
+  if (to.must_find_tokens(grown))
+    to.stored = co_await grown.find(*call.client, to.topic, to.partitioner_changes, tokens);
+  co_return to;
+}
+
+Task<Answer> produce_one(Call& call, std::size_t turn, GrownQueues& grown) {
+  const std::string token = call.parameter("token").value_or("");
   const std::string body = co_await call.body();
   records::JsonRecord parser;
   const auto message = parser.parse(body);
   if (!message) co_await check_body(message.error());
-  const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
-  const Delay delay = co_await delay_of(call, call.arguments[0]);
   std::vector<metadata::QueueFeature> features;
   if (names_unique_id(*message, body)) features.push_back(metadata::QueueFeature::kUniqueIds);
   if (parser.names_batch()) features.push_back(metadata::QueueFeature::kBatches);
-  AppliedTopic applied;
-  if (!features.empty()) applied = co_await applied_topic(*call.client, call.arguments[0]);
-  const TopicToWrite to{topic, std::move(applied.settings), applied.level};
+  const QueueToWrite to = co_await target_of_one(call, token, !features.empty(), grown);
+  const Delay delay = co_await delay_of(call, call.arguments[0]);
   for (const metadata::QueueFeature feature : features) {
     if (!to.settings) co_await refuse(Code::kUnavailable, "The topic is being changed. Try again.");
     if (const auto objection = objection_to_feature(to, feature))
       co_await refuse(Code::kBadRequest, fmt::format("The message is refused, because {}.", *objection));
   }
-  Producer producer(*call.client, topic, turn);
+  Producer producer(*call.client, to.topic, turn);
   std::optional<std::int64_t> partition;
   if (message->partition >= 0) partition = message->partition;
   const std::int64_t time_ms =
       message->timestamp_ms < 0 ? call.services.loop.clock.wall_ms() : message->timestamp_ms;
-  NewRecord* record = co_await producer.add(partition, time_ms, message->key, message->value);
+  NewRecord* record =
+      co_await add_by_token(producer, to, token, partition, time_ms, message->key, message->value);
   for (const auto& [name, value] : message->headers) record->add({name, value.transform(as_bytes)});
   delay.add_to(*record);
-  for (const metadata::QueueFeature feature : features) ask_for_feature(to, feature, *record);
+  if (token.empty())
+    for (const metadata::QueueFeature feature : features) ask_for_feature(to, feature, *record);
+  else
+    add_token(token, to, *record);
   auto outcomes = co_await producer.send(*call.client);
   const Producer::Written written = co_await std::move(outcomes.front());
   call.change = fmt::format("partition {}, offset {}", written.partition, written.offset);
@@ -135,8 +155,10 @@ void add_produce_routes(Routes& routes) {
   add_proxy_route(routes, {"POST", "/topics/{}", Effect::kMessages, kAnyNames, v2}, kProduceParameters);
   add_proxy_route(routes, {"POST", "/topics/{}/partitions/{}", Effect::kMessages, kAnyNames, v2},
                   kProduceParameters);
-  routes.add({"POST", "/api/topics/{}/messages", Effect::kChanges, "delay",
-              [turn = std::size_t{0}](Call& call) mutable { return produce_one(call, turn++); }});
+  routes.add({"POST", "/api/topics/{}/messages", Effect::kChanges, "delay token",
+              [turn = std::size_t{0}, grown = GrownQueues()](Call& call) mutable {
+                return produce_one(call, turn++, grown);
+              }});
 }
 
 }  // namespace kontiki::gateway

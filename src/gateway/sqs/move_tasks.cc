@@ -125,7 +125,7 @@ Task<> store_first_report(Move& move) {
 
 // False once no letter is left. A message without an origin that exists stays, and holds up no other.
 Task<bool> move_some(Move& move, std::int64_t count) {
-  const std::vector<kafka_client::LetterRange> ahead =
+  const std::vector<kafka_client::OffsetRange> ahead =
       move.letters->rest();  // a step that fails still passes its letters
   const Task<> moving = move.letters->move(move.how, count);
   const Outcome<> moved = co_await attempt(moving);
@@ -138,7 +138,7 @@ Task<bool> move_some(Move& move, std::int64_t count) {
   if (!lacks_origin || !move.how.target.empty()) co_await unexpected(moved.error());
   ++move.skipped;
   kafka_client::LetterChoice rest{.takes_jobs = true};
-  for (kafka_client::LetterRange range : ahead) {
+  for (kafka_client::OffsetRange range : ahead) {
     if (range.partition == refused.partition) range.first = std::max(range.first, refused.offset + 1);
     if (range.first <= range.last) rest.ranges.push_back(range);
   }

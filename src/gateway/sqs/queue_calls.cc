@@ -4,6 +4,7 @@
 #include "gateway/sqs/attributes.h"
 #include "gateway/sqs/policies.h"
 #include "gateway/sqs/unenforced.h"
+#include "kafka_client/jobs/purge.h"
 #include "kafka_client/jobs/queues.h"
 #include "metadata/names.h"
 #include "metadata/settings/sqs_configs.h"

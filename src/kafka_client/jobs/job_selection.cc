@@ -223,6 +223,22 @@ Task<std::int64_t> count_retries_without_error(Client& client, const Queue& queu
   co_return tally.jobs;
 }
 
+// Moves the cursor on to the next offset of the ranges. Returns false if there is none.
+bool skip_to_ranges(const OffsetRanges& ranges, SelectionCursor& next, std::int32_t partitions) {
+  const OffsetRange* range = range_from(ranges, static_cast<std::int32_t>(next.partition), next.offset);
+  if (range == nullptr || range->partition != next.partition)
+    next = {.partition = range == nullptr ? partitions : range->partition};
+  if (range != nullptr) next.offset = std::max(next.offset, range->first);
+  return next.partition < partitions;
+}
+
+void keep_jobs_in(const OffsetRanges& ranges, std::int32_t partition, ListJobsResponse& answer) {
+  std::erase_if(answer.jobs, [&](const ListJobsResponse::Job& job) {
+    const OffsetRange* range = range_from(ranges, partition, job.offset);
+    return range == nullptr || range->partition != partition || range->first > job.offset;
+  });
+}
+
 }  // namespace
 
 bool can_be_run(std::string_view why) {
@@ -306,26 +322,35 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   const std::string action = fmt::format("find the jobs of the queue '{}'", queue.name);
   request.value_bytes_max = 0;
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
+  const bool is_previewed = !sweep.is_dry_run && !sweep.ranges.empty();
   bool has_locked = false;
   while (next.partition < queue.partitions && limit > 0 && client.loop().now_us() < until_us) {
+    if (is_previewed && !skip_to_ranges(sweep.ranges, next, queue.partitions)) break;
     request.jobs_max = static_cast<std::int32_t>(std::min<std::int64_t>(limit, ListJobsRequest::kJobsMax));
     SiftedJobs sifted;
     ListJobsResponse answer = co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
-    sweep.without_error += sifted.without_error;
+    if (is_previewed)
+      keep_jobs_in(sweep.ranges, request.partition, answer);
+    else
+      sweep.without_error += sifted.without_error;
     if (only_ready) keep_ready_jobs(answer);
-    if (answer.jobs.empty()) continue;
     std::vector<std::int64_t> offsets;
     offsets.reserve(answer.jobs.size());
-    for (const ListJobsResponse::Job& job : answer.jobs) offsets.push_back(job.offset);
-    const SteeredJobs steered = co_await steer_offsets(client, queue, how, request.partition, offsets, scope);
+    for (const ListJobsResponse::Job& job : answer.jobs) {
+      offsets.push_back(job.offset);
+      if (job.why == ListJobsResponse::Job::kChildren) ++sweep.parents;
+      if (sweep.is_dry_run) append_range(sweep.ranges, {request.partition, job.offset, job.offset});
+    }
     sweep.steered.found += std::ssize(offsets);
+    limit -= std::ssize(offsets);
+    if (offsets.empty() || sweep.is_dry_run) continue;
+    const SteeredJobs steered = co_await steer_offsets(client, queue, how, request.partition, offsets, scope);
     sweep.steered.changed += steered.changed;
     has_locked |= steered.has_locked;
-    limit -= std::ssize(offsets);
   }
   if (has_locked) co_await outwait_held_jobs(client);
   sweep.cursor = next.text_in(queue);
-  if (sweep.cursor.empty())
+  if (sweep.cursor.empty() && !is_previewed)
     sweep.without_error += co_await count_retries_without_error(client, queue, selection);
 }
 

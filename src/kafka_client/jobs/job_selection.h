@@ -3,6 +3,7 @@
 #pragma once
 
 #include "kafka_client/jobs/error_counts.h"
+#include "kafka_client/jobs/offset_ranges.h"
 #include "kafka_client/jobs/queue_jobs.h"
 
 #include <array>
@@ -57,6 +58,11 @@ struct JobSweep {
   SteeredJobs steered = {};
   std::int64_t without_error = 0;  // as in a JobTally
   std::string cursor = {};
+  // A dry run changes nothing, and adds the jobs that it finds to `ranges`.
+  bool is_dry_run = false;
+  // These are joined. If there are any, a real run leaves all jobs outside of them, and does not count `without_error`.
+  OffsetRanges ranges = {};
+  std::int64_t parents = 0;  // of the jobs found; they wait for children
 };
 Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const JobSelection& selection,
                            std::int64_t limit, JobSweep& sweep);

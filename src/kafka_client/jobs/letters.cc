@@ -40,16 +40,16 @@ Task<LetterWindow> letter_window(Client& client, const TopicPartition& partition
 // A client sends the rest of a move back, and JavaScript would change a larger number.
 constexpr std::int64_t kOpenEnd = (std::int64_t{1} << 53) - 1;
 
-bool has_open_end(const LetterRange& range) {
+bool has_open_end(const OffsetRange& range) {
   return range.last >= kOpenEnd;
 }
 
 // They rise then, and do not overlap.
-std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std::string& topic,
+std::vector<OffsetRange> within_logs(std::vector<OffsetRange> ranges, const std::string& topic,
                                      Offsets& starts, Offsets& ends) {
   std::ranges::sort(ranges);
-  std::vector<LetterRange> within;
-  for (LetterRange range : ranges) {
+  std::vector<OffsetRange> within;
+  for (OffsetRange range : ranges) {
     range.first = std::max(range.first, starts[{topic, range.partition}]);
     range.last = std::min(range.last, ends[{topic, range.partition}] - 1);
     if (!within.empty() && within.back().partition == range.partition)
@@ -79,14 +79,14 @@ Task<> Letters::open() {
     for (const TopicPartition& one : partitions_of(*topic))
       choice_.ranges.push_back({.partition = one.partition});
   std::set<TopicPartition> named;
-  for (const LetterRange& range : choice_.ranges) {
+  for (const OffsetRange& range : choice_.ranges) {
     const TopicPartition one = co_await partition_in(*topic, range.partition);
     named.insert(one);
   }
   const std::vector<TopicPartition> partitions(named.begin(), named.end());
   Offsets starts = co_await offsets_at(client_, partitions, kBeginning);
   ends_ = co_await ends_with_gaps(client_, partitions);
-  for (const LetterRange& range : choice_.ranges)
+  for (const OffsetRange& range : choice_.ranges)
     if (has_late_letters_ && has_open_end(range))
       late_.push_back(
           {range.partition, std::max(range.first, ends_.offsets[{in_.topic, range.partition}]), kOpenEnd});
@@ -94,8 +94,8 @@ Task<> Letters::open() {
   if (!co_await client_.is_kontiki()) co_return co_await skip_done_by_coordinator();
   co_await check_queue();
   for (const TopicPartition& one : partitions) {
-    const auto wanted = std::ranges::equal_range(choice_.ranges, one.partition, {}, &LetterRange::partition);
-    const std::vector<LetterRange> ranges(wanted.begin(), wanted.end());
+    const auto wanted = std::ranges::equal_range(choice_.ranges, one.partition, {}, &OffsetRange::partition);
+    const std::vector<OffsetRange> ranges(wanted.begin(), wanted.end());
     if (!ranges.empty()) co_await add_open(one, ranges);
   }
 }
@@ -137,7 +137,7 @@ Task<> Letters::check_queue() {
   if (!asked && asked.error().code != Code::kForbidden) co_await std::move(asked);
 }
 
-Task<> Letters::add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted) {
+Task<> Letters::add_open(const TopicPartition& partition, const std::vector<OffsetRange>& wanted) {
   auto next = wanted.begin();
   const auto add = [&](std::int64_t first, std::int64_t last) {
     while (next != wanted.end() && next->last < first) ++next;
@@ -163,7 +163,7 @@ Task<> Letters::skip_done_by_coordinator() {
     Outcome<GroupOffsets> found = co_await attempt(asking);
     if (found || found.error().code != Code::kNoGroup) done = co_await std::move(found);
   }
-  for (LetterRange range : choice_.ranges) {
+  for (OffsetRange range : choice_.ranges) {
     range.first = std::max(range.first, done[{in_.topic, range.partition}].offset);
     if (range.first <= range.last) open_.push_back(range);
   }
@@ -171,17 +171,17 @@ Task<> Letters::skip_done_by_coordinator() {
 
 std::int64_t Letters::offsets_left() const {
   std::int64_t count = 0;
-  for (const LetterRange& range : open_)
+  for (const OffsetRange& range : open_)
     count +=
         ends_.gaps_of({in_.topic, range.partition}).messages_in(Offset(range.first), Offset(range.last + 1));
   return count;
 }
 
-std::vector<LetterRange> Letters::rest() const {
-  std::vector<LetterRange> rest = late_;
+std::vector<OffsetRange> Letters::rest() const {
+  std::vector<OffsetRange> rest = late_;
   if (open_.empty()) return rest;
-  const LetterRange& next = open_.front();
-  for (LetterRange range : choice_.ranges) {
+  const OffsetRange& next = open_.front();
+  for (OffsetRange range : choice_.ranges) {
     if (range.partition == next.partition) range.first = std::max(range.first, next.first);
     if (range.partition >= next.partition && range.first <= range.last) rest.push_back(range);
   }

@@ -10,6 +10,7 @@
 #include "kafka_client/client.h"
 #include "kafka_client/jobs/broken_flows.h"
 #include "kafka_client/jobs/later_steps.h"
+#include "kafka_client/jobs/offset_ranges.h"
 #include "kafka_client/jobs/text_filter.h"
 #include "kafka_client/lost_offsets.h"
 #include "kafka_client/offsets.h"
@@ -24,16 +25,8 @@
 
 namespace kontiki::kafka_client {
 
-struct LetterRange {
-  static constexpr std::int64_t kLastMax = INT64_MAX - 1;
-  std::int32_t partition = 0;
-  std::int64_t first = 0;
-  std::int64_t last = kLastMax;
-  friend auto operator<=>(const LetterRange&, const LetterRange&) = default;
-};
-
 struct LetterChoice {
-  std::vector<LetterRange> ranges = {};    // empty: all partitions
+  std::vector<OffsetRange> ranges = {};    // empty: all partitions
   std::string words = {};                  // that the reason contains, or its row in a list
   std::optional<std::string> reason = {};  // the whole reason
   std::optional<std::string> origin = {};  // the topic
@@ -84,8 +77,10 @@ class Letters {
   // Some of those letters had not arrived by the end of that wait.
   bool has_late_letters() const { return has_late_letters_; }
   std::int64_t offsets_left() const;  // the letters that no step has passed yet, chosen or not
+  // With these ranges, another Letters takes none of the letters that have arrived since open().
+  const OffsetRanges& ranges() const { return choice_.ranges; }
   // The ranges with which another Letters goes on from here. Empty if it is over, and no letter is late.
-  std::vector<LetterRange> rest() const;
+  std::vector<OffsetRange> rest() const;
 
   // The next chosen letters, at most `count_max`. There may be none, although it is not over.
   Task<std::vector<Letter>> read(std::int64_t count_max = kStepMax);
@@ -107,7 +102,7 @@ class Letters {
   const BrokenFlows& flows() const { return flows_; }
 
  private:
-  Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted);
+  Task<> add_open(const TopicPartition& partition, const std::vector<OffsetRange>& wanted);
   Task<> await_arrivals();
   Task<> check_queue();
   bool chooses(const records::RecordView& record, const kafka::DeadLetter& facts);
@@ -124,7 +119,7 @@ class Letters {
   Client& client_;
   LetterChoice choice_;              // after open(), its ranges rise, and lie within the partitions
   TopicPartition in_;                // of the current step
-  std::deque<LetterRange> open_;     // rising; bounded by the ranges of a share group in each partition
+  std::deque<OffsetRange> open_;     // rising; bounded by the ranges of a share group in each partition
   LogEnds ends_;                     // at open()
   records::FetchedRecords fetched_;  // of `in_`
   std::size_t place_ = 0;            // in it
@@ -133,7 +128,7 @@ class Letters {
   bool has_late_letters_ = false;
   bool has_unread_letters_ = false;
   // The late letters will lie in these ranges.
-  std::vector<LetterRange> late_;
+  std::vector<OffsetRange> late_;
   std::int64_t moved_ = 0;
   std::int64_t expired_ = 0;
   std::int64_t without_value_ = 0;

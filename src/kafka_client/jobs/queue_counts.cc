@@ -2,7 +2,6 @@
 #include "kafka/dead_letter.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/jobs/earlier_moves.h"
-#include "kafka_client/jobs/held_jobs.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/jobs/unfinished_work.h"
@@ -240,30 +239,7 @@ Task<> read_retention(Client& client, QueueReport& report) {
   }
 }
 
-Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
-  const Queue queue = co_await find_queue(client, name);
-  const JobCounts counts = co_await count_jobs(client, queue);
-  const TopicRef topic = co_await client.topic(name);
-  const auto partitions = partitions_of(*topic);
-  // A repeat after a change of leaders names the same ends, and so deletes no newer job.
-  const Offsets ends = co_await offsets_at(client, partitions, kEnd, Isolation::kUncommitted);
-  const std::string action = fmt::format("purge the queue '{}'", name);
-  const Task<> deleting = delete_records(client, ends, action);
-  Outcome<> deleted = co_await attempt(deleting);
-  if (!deleted && deleted.error().error == kafka::ErrorCode::kRequestTimedOut)
-    co_await refuse(
-        Code::kUnavailable,
-        fmt::format(
-            "The purge of the queue '{}' is incomplete. It waits until the dead letters and results of "
-            "ended jobs are stored, unless the queue has them turned off. See `kontiki cluster health`, "
-            "and purge again.",
-            name));
-  co_await std::move(deleted);
-  co_await outwait_held_jobs(client);
-  co_return counts.ready + counts.locked + counts.waiting;
-}
-
-Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
+Task<std::vector<std::string>> plan_queue_deletion(Client& client, const std::string& name, bool is_forced) {
   const Queue queue = co_await find_queue(client, name);
   const std::vector<std::string> tied{queue.name, queue.rules.dead_letter_topic};
   TiesByTopic ties = co_await describe_ties(client, tied);
@@ -275,22 +251,27 @@ Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
                     own.senders.front(), name));
   const bool has_own_letters =
       co_await owns_letters(client, queue, ties[queue.rules.dead_letter_topic].senders);
-  const std::string results = metadata::results_topic(name);
   std::vector<std::string> topics{name};
   if (has_own_letters) topics.push_back(queue.rules.dead_letter_topic);
-  if (own.has_results) topics.push_back(results);
+  if (own.has_results) topics.push_back(metadata::results_topic(name));
   // A queue has up to three topics, and a refusal must leave them all.
   co_await check_may_delete(client, topics);
   if (!is_forced) co_await refuse_loss(client, queue, has_own_letters);
   if (!is_forced) co_await refuse_loss_of_other_groups(client, name, own.readers);
+  co_return topics;
+}
+
+Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
+  const std::vector<std::string> topics = co_await plan_queue_deletion(client, name, is_forced);
+  const std::string letters = metadata::own_dead_letter_topic(name), results = metadata::results_topic(name);
   co_await delete_topic(client, name);
-  if (has_own_letters) {
-    const std::string redrive = kafka::redrive_group(queue.rules.dead_letter_topic);
-    co_await delete_topic(client, queue.rules.dead_letter_topic);
-    co_await delete_unused_group(client, redrive, queue.rules.dead_letter_topic);
+  if (std::ranges::contains(topics, letters)) {
+    const std::string redrive = kafka::redrive_group(letters);
+    co_await delete_topic(client, letters);
+    co_await delete_unused_group(client, redrive, letters);
   }
   co_await delete_unused_group(client, name, name);
-  if (own.has_results) co_await delete_topic(client, results);
+  if (std::ranges::contains(topics, results)) co_await delete_topic(client, results);
 }
 
 }  // namespace kontiki::kafka_client

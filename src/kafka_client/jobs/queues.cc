@@ -124,8 +124,9 @@ Task<Queue> change_topic(Client& client, const std::string& name, const QueueCha
   if (grows && !limit.empty())
     co_await refuse(Code::kBadRequest,
                     fmt::format("{} needs a queue of one partition. Leave it or the partitions out.", limit));
-  if (!settings.empty() && (grows || adopts))
+  if (!settings.empty() && (grows || adopts || change.is_dry_run))
     co_await change_settings(client, SettingsOf::kTopic, name, settings, true);
+  if (change.is_dry_run) co_return queue_of(topic, rules);
   if (adopts) co_await claim_group(client, name);
   if (grows) co_await grow_topic(client, name, *change.partitions);
   if (!settings.empty()) co_await change_settings(client, SettingsOf::kTopic, name, settings);
@@ -181,12 +182,14 @@ Task<Queue> create_queue(Client& client, const NewQueue& wanted) {
   if (!checked && checked.error().code == Code::kTopicExists)
     co_await refuse_existing(client, wanted.name, false);
   co_await std::move(checked);
-  co_await claim_group(client, wanted.name);
-  topic.only_checks = false;
-  co_await create_topic(client, topic);
-  client.forget_topics();
-  const auto finding = find_queue(client, wanted.name);
-  if (auto found = co_await attempt(finding)) co_return std::move(*found);
+  if (!wanted.change.is_dry_run) {
+    co_await claim_group(client, wanted.name);
+    topic.only_checks = false;
+    co_await create_topic(client, topic);
+    client.forget_topics();
+    const auto finding = find_queue(client, wanted.name);
+    if (auto found = co_await attempt(finding)) co_return std::move(*found);
+  }
   // The right to create a topic does not include the right to describe it. The answer then follows from the request.
   metadata::Configs configs{
       {std::string(metadata::kQueueDeadLetters), metadata::own_dead_letter_topic(topic.name)}};
@@ -197,8 +200,9 @@ Task<Queue> create_queue(Client& client, const NewQueue& wanted) {
 }
 
 Task<Queue> alter_queue(Client& client, const std::string& name, const QueueChange& change) {
-  co_await find_queue(client, name);
-  co_return co_await change_topic(client, name, change, false);
+  const Queue before = co_await find_queue(client, name);
+  const Queue after = co_await change_topic(client, name, change, false);
+  co_return change.is_dry_run ? before : after;
 }
 
 Task<Queue> set_paused(Client& client, const std::string& name, bool is_paused) {

@@ -25,6 +25,7 @@ struct QueueChange {
   SettingChanges rules = {};  // settings of metadata::queue_rule_table()
   std::optional<std::int32_t> partitions = {};
   SettingChanges settings = {};  // further settings of the topic
+  bool is_dry_run = false;       // it only checks the change
 };
 
 struct NewQueue {
@@ -102,10 +103,10 @@ Task<QueueReport> describe_queue(Client& client, const std::string& name);
 // Fills in the times and the size for `report.queue`, and counts no jobs.
 Task<> read_retention(Client& client, QueueReport& report);
 
-// Deletes the ready, locked and waiting jobs, and returns their number. Dead letters stay.
-Task<std::int64_t> purge_queue(Client& client, const std::string& name);
 // Deletes the topic, its group, its results, and dlq.NAME unless that is a queue or another queue uses it. Without `is_forced` it
 // refuses with Code::kConflict while that would lose jobs or letters, or while the queue takes the letters of another.
 Task<> delete_queue(Client& client, const std::string& name, bool is_forced);
+// The checks of that deletion. The result has the topics that it would delete, beginning with the queue's own.
+Task<std::vector<std::string>> plan_queue_deletion(Client& client, const std::string& name, bool is_forced);
 
 }  // namespace kontiki::kafka_client

@@ -144,12 +144,18 @@ Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
   co_return result;
 }
 
-Task<Schedule> run_schedule(Client& client, const std::string& name) {
-  Schedule schedule = co_await find_schedule(client, name);
-  const std::string action = fmt::format("run schedule '{}'", name);
-  kafka::RunScheduleRequest request{schedule.queue, schedule.partition, name};
+Task<std::int64_t> next_run_of(Client& client, const Schedule& schedule) {
+  const std::string action = fmt::format("run schedule '{}'", schedule.name);
+  const kafka::RunScheduleRequest request{schedule.queue, schedule.partition, schedule.name};
   const kafka::RunScheduleResponse before = co_await ask_partition(client, request, action);
-  request.run = before.runs + 1;
+  co_return before.runs + 1;
+}
+
+Task<Schedule> run_schedule(Client& client, const std::string& name, std::int64_t run) {
+  Schedule schedule = co_await find_schedule(client, name);
+  if (run == 0) run = co_await next_run_of(client, schedule);
+  const std::string action = fmt::format("run schedule '{}'", name);
+  const kafka::RunScheduleRequest request{schedule.queue, schedule.partition, name, run};
   co_await ask_partition(client, request, action);
   co_return schedule;
 }

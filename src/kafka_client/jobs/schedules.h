@@ -37,7 +37,9 @@ Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
                                       const kafka::Schedule& schedule);
 
 // Adds one job now, also if the schedule is paused or its last job is unfinished. Calls at the same moment may share a job.
-Task<Schedule> run_schedule(Client& client, const std::string& name);
+// With the `run` of next_run_of(), a repeat adds no second job.
+Task<Schedule> run_schedule(Client& client, const std::string& name, std::int64_t run = 0);
+Task<std::int64_t> next_run_of(Client& client, const Schedule& schedule);
 
 // Fails as the creation would for its fields, such as a zone that the broker lacks. Requires that its queue does not exist.
 Task<> check_schedule_fields(Client& client, const kafka::Schedule& schedule);

@@ -3,11 +3,11 @@
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/mirrors/queue_state.h"
+#include "kafka_client/sentences.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/subscriptions.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -16,7 +16,6 @@ namespace kontiki::kafka_client {
 namespace {
 
 constexpr std::size_t kSubscriptionsAtOnce = 8;
-constexpr std::size_t kWarnedGroupsMax = 10;
 constexpr std::string_view kLettersOfSubscription = "dlq.";
 
 // The value is none if the user may not read it.
@@ -36,12 +35,6 @@ bool may_be_subscription(const Group& group) {
   };
   return group.is_share() && !group.name.starts_with(kafka::kRedriveGroupPrefix) &&
          (group.offsets.empty() || std::ranges::any_of(group.offsets, is_own));
-}
-
-std::string some_names(std::span<const std::string> names) {
-  const std::size_t shown = std::min(names.size(), kWarnedGroupsMax);
-  const std::string rest = shown < names.size() ? fmt::format(" and {} more", names.size() - shown) : "";
-  return fmt::format("{}{}", fmt::join(names.first(shown), ", "), rest);
 }
 
 // A subscription of version 0.6.0 has not marked its hold as temporary.
@@ -80,10 +73,10 @@ Task<std::string> find_redrive_warning(Client& client, const std::string& letter
   if (!letter_topic.starts_with(kLettersOfSubscription)) co_return "";
   const std::string name = letter_topic.substr(kLettersOfSubscription.size());
   const auto subscription = co_await find_subscription(client, name);
-  if (!subscription) co_return "";
+  const std::string origin = subscription ? subscription->topic : name;
   const std::string any_name;
   const std::vector<Group> groups = co_await list_groups(client, any_name);
-  const auto is_here = [&subscription](const auto& one) { return one.first.topic == subscription->topic; };
+  const auto is_here = [&origin](const auto& one) { return one.first.topic == origin; };
   std::vector<std::string> consumers;
   for (const Group& group : groups)
     if (!group.is_share() && std::ranges::any_of(group.offsets, is_here)) consumers.push_back(group.name);
@@ -91,7 +84,7 @@ Task<std::string> find_redrive_warning(Client& client, const std::string& letter
   co_return fmt::format(
       "These consumer groups also read the topic '{}', so they get each redriven event a second time: {}. "
       "They can skip messages with the header __dlq.redrive.group.",
-      subscription->topic, some_names(consumers));
+      origin, some_names(consumers));
 }
 
 Task<std::string> warning_or_nothing(Task<std::string> finding) {

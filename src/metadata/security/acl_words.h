@@ -30,4 +30,11 @@ bool applies(AclOperation operation, AclResource resource);
 // "*", an IP address or a range of them, as brokers spell it. None for any other text.
 std::optional<std::string> acl_host(const std::string& text);
 
+// "orders-*" stands for all names that begin with "orders-". It removes that star, and returns whether there was one.
+inline bool strip_prefix_star(std::string& name) {
+  const bool is_prefix = name.size() > 1 && name.ends_with('*');
+  if (is_prefix) name.pop_back();
+  return is_prefix;
+}
+
 }  // namespace kontiki::metadata
