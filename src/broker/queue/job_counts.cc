@@ -1,6 +1,7 @@
 #include "broker/queue/job_counts.h"
 
 #include "broker/queue/figures/queue_tally.h"
+#include "broker/queue/moves/letter_origins.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
@@ -75,13 +76,22 @@ JobCounts add_led_jobs(PartitionHost& host, const std::string& group, QueueMetri
   return counts;
 }
 
-void add_led_letters(ShardContext& shard, std::string_view topic, QueueMetrics& series) {
+// Letters that are not read yet count for each origin, so that no alert misses them.
+void add_led_letters(ShardContext& shard, std::string_view topic, const LetterOrigin& origin,
+                     QueueMetrics& series) {
+  constexpr std::int64_t kReadingUs = 10'000'000;
   const metadata::Topic* letters = shard.cluster().topic(topic);
   if (letters == nullptr) return;
   const std::string group =
       metadata::is_queue(letters->configs) ? letters->name : kafka::redrive_group(letters->name);
-  for_each_led(shard, *letters,
-               [&](const PartitionHost& host) { series.dead += unfinished_offsets(host, group); });
+  for_each_led(shard, *letters, [&](PartitionHost& host) {
+    if (unfinished_offsets(host, group) == 0) return;
+    read_letter_origins(host, group, shard.clock().monotonic_us() + kReadingUs, [] {});
+    // The reading may have found damage, which ends the lead.
+    if (!host.serves()) return;
+    const OwnLetters own = count_own_letters(host, group, origin);
+    series.dead += own.open + own.unread;
+  });
 }
 
 }  // namespace
@@ -142,7 +152,8 @@ void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& other
       if (has_series || !is_paused)
         series.oldest_ready_ms = std::max(series.oldest_ready_ms, counts.oldest_ready_ms);
     });
-    add_led_letters(shard, metadata::topic_config_value(queue.configs, metadata::kQueueDeadLetters), series);
+    add_led_letters(shard, metadata::topic_config_value(queue.configs, metadata::kQueueDeadLetters),
+                    {queue.name}, series);
   }
 }
 
@@ -163,7 +174,7 @@ void add_subscription_usage(ShardContext& shard, Usage& usage, const std::string
       if (const auto tally = tallies.find({topic.id, group}); tally != tallies.end())
         add_tally(*tally->second, series);
       for_each_led(shard, topic, [&](PartitionHost& host) { add_led_jobs(host, group, series); });
-      add_led_letters(shard, metadata::letter_topic_of_group(cluster, group), series);
+      add_led_letters(shard, metadata::letter_topic_of_group(cluster, group), {topic.name, group}, series);
     }
 }
 

@@ -72,6 +72,10 @@ RecordMover& Queues::mover(PartitionHost& host) {
   return *led.mover;
 }
 
+std::shared_ptr<LetterOrigins>& Queues::letter_origins(const PartitionHost& host) {
+  return led_[host.id()].letter_origins;
+}
+
 JobIds& Queues::ids(PartitionHost& host) {
   std::unique_ptr<JobIds>& found = ids_[host.id()];
   if (found == nullptr) found = std::make_unique<JobIds>(shard_, host);

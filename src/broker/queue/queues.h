@@ -25,6 +25,7 @@ namespace kontiki::broker {
 
 class JobIds;
 class JobWaits;
+class LetterOrigins;
 class RecordMover;
 class Scheduler;
 class ShardContext;
@@ -49,6 +50,8 @@ class Queues final : public QueueEvents {
                std::move_only_function<void(kafka::ErrorCode)> done);
   RecordMover& mover(PartitionHost& host);  // requires host.serves()
   JobIds& ids(PartitionHost& host);         // requires host.replica()
+  // It is null until letter_origins.h sets it. Requires host.serves().
+  std::shared_ptr<LetterOrigins>& letter_origins(const PartitionHost& host);
 
   Scheduler& scheduler() { return *scheduler_; }
   JobWaits& waits() { return *waits_; }
@@ -83,6 +86,7 @@ class Queues final : public QueueEvents {
   struct Led {
     std::unique_ptr<ShareHost> share;
     std::shared_ptr<RecordMover> mover;  // its callbacks hold weak pointers
+    std::shared_ptr<LetterOrigins> letter_origins;
   };
   Led* find(const PartitionHost& host);
   JobIds* kept_ids(PartitionHost& host);

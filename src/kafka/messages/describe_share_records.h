@@ -36,6 +36,9 @@ struct DescribeShareRecordsRequest {
   std::int32_t moves_wait_ms = 0;
   // It also waits for such results.
   bool awaits_results = false;
+  // For a topic of dead letters: the answer counts those that have come from this topic, and from this group or any.
+  std::string origin_topic = {};
+  std::string origin_group = {};
 
   friend bool operator==(const DescribeShareRecordsRequest&, const DescribeShareRecordsRequest&) = default;
   template <class V>
@@ -46,6 +49,8 @@ struct DescribeShareRecordsRequest {
     v.tagged("open_from", open_from, 0, since(0), std::int64_t{-1});
     v.tagged("moves_wait_ms", moves_wait_ms, 1, since(0), std::int32_t{0});
     v.tagged("awaits_results", awaits_results, 2, since(0), false);
+    v.tagged("origin_topic", origin_topic, 20, since(0));
+    v.tagged("origin_group", origin_group, 21, since(0));
   }
 };
 
@@ -154,6 +159,9 @@ struct DescribeShareRecordsResponse {
     std::vector<Worker> workers = {};
     // It changes with the steps, the calls and the child jobs of the partition, and is 0 if it has none.
     std::int64_t steps_version = 0;
+    // The open letters of origin_topic. -1: the request names none, or the broker is older than 0.8.0.
+    std::int64_t own_letters = -1;
+    std::int64_t unread_letters = 0;  // further open letters, whose origin the leader does not know yet
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -196,6 +204,8 @@ struct DescribeShareRecordsResponse {
       v.tagged("awaiting_signal", awaiting_signal, 81, since(0));
       v.tagged("awaiting_children", awaiting_children, 82, since(0));
       v.tagged("steps_version", steps_version, 85, since(0));
+      v.tagged("own_letters", own_letters, 100, since(0), std::int64_t{-1});
+      v.tagged("unread_letters", unread_letters, 101, since(0));
     }
   };
 

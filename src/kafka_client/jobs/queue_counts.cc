@@ -1,5 +1,6 @@
 // Counts the jobs of queues, and removes them.
 #include "kafka/dead_letter.h"
+#include "kafka/messages/describe_ties.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/queues.h"
@@ -26,13 +27,21 @@ constexpr std::int64_t kNewLeadersUs = 2 * kSecondUs;
 // A count waits only briefly for dead letters, because it is often asked for when something is stuck.
 constexpr MoveWait kCountedMoves{.us = kSecondUs};
 
+const kafka::LetterSource kAnyLetterSource{};
+
 // Of all partitions of the topic. It asks each leader once.
 Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& name,
-                                             const std::string& group) {
+                                             const std::string& group,
+                                             const kafka::LetterSource& origin = kAnyLetterSource) {
   const std::string action = fmt::format("count the jobs of '{}'", name);
   const TopicRef topic = co_await client.topic(name);
   const auto partitions = partitions_of(*topic);
-  const ShareRecords found = co_await describe_share_records(client, group, partitions, 0);
+  const kafka::DescribeShareRecordsRequest request{.group_id = group,
+                                                   .topics = {},
+                                                   .ranges_max = 0,
+                                                   .origin_topic = origin.topic,
+                                                   .origin_group = origin.group};
+  const ShareRecords found = co_await describe_share_records(client, request, partitions);
   std::vector<PartitionCounts> all;
   for (const auto& one : found) {
     co_await client.check_needing(one.second.error_code, action, Need(AclOperation::kDescribe, name, group));
@@ -48,22 +57,34 @@ std::int64_t unfinished_in(const std::vector<PartitionCounts>& partitions) {
   return records;
 }
 
-// A topic that is gone has none.
-Task<std::int64_t> count_letters(Client& client, const std::string& topic) {
+// A topic that is gone has none. An origin without a group stands for all groups of its topic. The result is -1 while a
+// new leader still reads the letters of a topic that is not named after the origin.
+Task<std::int64_t> count_letters(Client& client, const std::string& topic,
+                                 const kafka::LetterSource& origin) {
   if (topic.empty()) co_return 0;
   const std::string group = kafka::redrive_group(topic);
-  const auto counting = counts_in(client, topic, group);
+  const auto counting = counts_in(client, topic, group, origin);
   auto counted = co_await attempt(counting);
   if (!counted && counted.error().code == Code::kNoTopic && counted.error().error == kafka::ErrorCode::kNone)
     co_return 0;
   const std::vector<PartitionCounts> partitions = co_await std::move(counted);
-  co_return unfinished_in(partitions);
+  if (std::ranges::count(partitions, -1, &PartitionCounts::own_letters) > 0)
+    co_return unfinished_in(partitions);
+  const bool is_its_own =
+      topic == metadata::own_dead_letter_topic(origin.group.empty() ? origin.topic : origin.group);
+  std::int64_t letters = 0;
+  for (const PartitionCounts& one : partitions) {
+    if (one.unread_letters > 0 && !is_its_own) co_return -1;
+    letters += one.own_letters + one.unread_letters;
+  }
+  co_return letters;
 }
 
 // The letters are counted first, so that a job which becomes one meanwhile is not counted twice.
 Task<JobCounts> count_once(Client& client, const Queue& queue, const std::string& group,
                            std::int64_t until_us) {
-  auto step = [&] { return count_letters(client, queue.rules.dead_letter_topic); };
+  const kafka::LetterSource origin{queue.name, group == queue.name ? "" : group};
+  auto step = [&] { return count_letters(client, queue.rules.dead_letter_topic, origin); };
   const auto counting = client.insist(step, until_us - client.loop().now_us());
   const Outcome<std::int64_t> letters = co_await attempt(counting);
   const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, group);
@@ -97,7 +118,7 @@ Task<JobCounts> count_once(Client& client, const Queue& queue, const std::string
   if (std::ranges::count(partitions, -1, &PartitionCounts::failed) > 0) counts.succeeded = counts.failed = -1;
   counts.leaving = counts.dead + moving;
   // A letter on its way may be in its topic already, or not yet.
-  counts.dead = letters ? counts.dead + std::max(*letters, moving) : -1;
+  counts.dead = letters.value_or(-1) >= 0 ? counts.dead + std::max(*letters, moving) : -1;
   co_return counts;
 }
 
@@ -125,11 +146,15 @@ Task<> refuse_loss(Client& client, const Queue& whole, bool loses_written_letter
   Queue queue = whole;
   // A letter that is not written yet goes with the queue in any case.
   if (!loses_written_letters) queue.rules.dead_letter_topic.clear();
-  const JobCounts counts = co_await count_jobs(client, queue);
+  JobCounts counts = co_await count_jobs(client, queue);
   const std::int64_t jobs = counts.ready + counts.locked + counts.waiting;
+  // The topic may also have the letters of a queue that has used it before. A count that fails says why.
+  if (jobs == 0 && counts.dead <= 0) {
+    auto step = [&] { return count_letters(client, queue.rules.dead_letter_topic, kAnyLetterSource); };
+    const std::int64_t all = co_await client.insist(step);
+    if (all > 0) counts.dead = all;
+  }
   if (jobs == 0 && counts.dead == 0) co_return;
-  if (jobs == 0 && counts.dead < 0)
-    co_await count_letters(client, queue.rules.dead_letter_topic);  // says why
   const std::string dead = counts.dead < 0 ? "unknown" : std::to_string(counts.dead);
   co_await refuse(Code::kConflict,
                   fmt::format("The queue '{}' is not empty (unfinished jobs: {}, dead letters: {}). {}",

@@ -64,7 +64,7 @@ struct JobCounts {
   std::int64_t sleeping = 0;
   std::int64_t awaiting_signal = 0;
   std::int64_t awaiting_children = 0;
-  std::int64_t dead = 0;     // letters that nobody has redriven or dropped
+  std::int64_t dead = 0;     // its own letters that nobody has redriven or dropped
   std::int64_t leaving = 0;  // jobs whose letters have not arrived in their topic yet
   std::int64_t oldest_ready_ms = 0;
   std::int64_t written = 0;              // offsets since the queue began; it tells the rate of new jobs

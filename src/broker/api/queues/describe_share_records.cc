@@ -6,6 +6,7 @@
 #include "broker/api/queues/queue_request.h"
 #include "broker/queue/earlier_moves.h"
 #include "broker/queue/job_counts.h"
+#include "broker/queue/moves/letter_origins.h"
 #include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
 #include "broker/queue/steps/step_facts.h"
@@ -32,6 +33,7 @@ std::string shown_member(const share::Holder* holder) {
 
 constexpr std::size_t kDescribedRangesMax = 262'144;  // in one answer
 constexpr std::int64_t kAwaitCountsUs = 2'000'000;    // then jobs that the leader has not read count as ready
+constexpr std::int64_t kAwaitOriginsUs = 1'000'000;
 constexpr std::int64_t kMovesWaitMsMax = 30'000;
 
 static_assert(ShareRecords::kAvailable == static_cast<int>(share::State::kAvailable) &&
@@ -133,9 +135,32 @@ struct WantedWindow {
   std::optional<Offset> open_from;
   std::int64_t moves_wait_us;
   bool awaits_results;
+  std::shared_ptr<const LetterOrigin> origin;  // null: no letters are counted
 };
 
 using WindowDescribed = std::move_only_function<void(ShareRecords::Partition)>;
+
+// It reads again if further letters have arrived during a reading.
+void describe_own_letters(ShardContext& at, const WantedWindow& wanted, std::int64_t deadline_us,
+                          ShareRecords::Partition shown, WindowDescribed done) {
+  PartitionHost* host = at.host(wanted.log_id);
+  if (host == nullptr || !host->serves()) {
+    shown.error_code = ErrorCode::kNotLeaderOrFollower;
+    return done(std::move(shown));
+  }
+  const OwnLetters own = count_own_letters(*host, *wanted.group, *wanted.origin);
+  const bool has_progressed =
+      shown.own_letters < 0 || own.open != shown.own_letters || own.unread != shown.unread_letters;
+  shown.own_letters = own.open;
+  shown.unread_letters = own.unread;
+  if (own.unread == 0 || !has_progressed || at.clock().monotonic_us() >= deadline_us)
+    return done(std::move(shown));
+  read_letter_origins(
+      *host, *wanted.group, deadline_us,
+      [&at, wanted, deadline_us, answer = std::move(shown), then = std::move(done)]() mutable {
+        describe_own_letters(at, wanted, deadline_us, std::move(answer), std::move(then));
+      });
+}
 
 void describe_partition(ShardContext& at, const WantedWindow& wanted, std::size_t ranges_max,
                         ShareRecords::Partition shown, WindowDescribed done) {
@@ -149,7 +174,9 @@ void describe_partition(ShardContext& at, const WantedWindow& wanted, std::size_
                       describe_open(*host, *wanted.group, *wanted.open_from, ranges_max, answer);
                     if (host != nullptr)
                       describe_jobs(*host, *wanted.group, at.clock().wall_ms(), wanted.shows_keys, answer);
-                    then(std::move(answer));
+                    if (host == nullptr || wanted.origin == nullptr) return then(std::move(answer));
+                    describe_own_letters(at, wanted, at.clock().monotonic_us() + kAwaitOriginsUs,
+                                         std::move(answer), std::move(then));
                   });
 }
 
@@ -189,6 +216,9 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
   std::unordered_set<LogId> seen;
   const metadata::Cluster& cluster = context.shard.cluster();
   const auto asked_group = std::make_shared<const std::string>(std::move(request.group_id));
+  std::shared_ptr<const LetterOrigin> origin;
+  if (!request.origin_topic.empty())
+    origin = std::make_shared<const LetterOrigin>(LetterOrigin{request.origin_topic, request.origin_group});
   std::optional<Offset> open_from;
   if (request.open_from >= 0) open_from = Offset(request.open_from);
   const std::int64_t moves_wait_us =
@@ -208,7 +238,7 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
       const auto partition = queue_partition(cluster, topic.name, number);
       if (partition && seen.insert(*partition).second)
         found.push_back({*partition, run->response.topics.size() - 1, shown.partitions.size() - 1, may_read,
-                         group, open_from, moves_wait_us, request.awaits_results});
+                         group, open_from, moves_wait_us, request.awaits_results, origin});
       else
         answer.error_code = partition ? ErrorCode::kInvalidRequest : partition.error();
     }
