@@ -34,7 +34,8 @@ struct RedriveDeadLettersRequest {
   std::int32_t timeout_ms = 4000;
   // Not empty: only these letters, rising.
   std::vector<std::int64_t> offsets = {};
-  // A letter that INVALID_RECORD_STATE would refuse stays open, and the request goes on.
+  // A letter that INVALID_RECORD_STATE would refuse stays open, and the request goes on. So does a letter whose topic,
+  // subscription or original is deleted.
   bool passes_followers = false;
   bool with_expired = false;  // a job whose ttl is over goes back too, without a ttl
   // The jobs go back without their steps.

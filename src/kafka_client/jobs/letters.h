@@ -41,8 +41,8 @@ struct LetterMove {
   bool drops = false;
   std::string target = {};  // empty: the topic that each letter names
   bool is_dry_run = false;
-  // The letter of a follower or a unique job that cannot go stays, and is not refused. So does an expired one. The caller
-  // must then report flows() and expired().
+  // The letter of a follower or a unique job that cannot go stays, and is not refused. So does an expired one, and one
+  // whose queue is deleted. The caller must then report flows() and expired().
   bool passes_followers = false;
   bool with_expired = false;  // jobs whose ttl is over go back too
   bool from_start = false;    // the jobs go back without their steps

@@ -179,7 +179,9 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   }
 
   bool keep_letter(const Refusal& refusal) {
-    if (refusal.error != ErrorCode::kInvalidRecordState || !request_.passes_followers) return false;
+    const bool is_orphan = refusal.is_orphan && (has_checked_metadata_ || !may_lack_metadata(shard_));
+    if ((refusal.error != ErrorCode::kInvalidRecordState && !is_orphan) || !request_.passes_followers)
+      return false;
     if (response_.kept.empty() && !refusal.has_expired) response_.why_kept = refusal.message;
     (refusal.has_expired ? response_.expired : response_.kept).push_back(letters_.front().offset.value);
     response_.next_offset = letters_.front().offset.value + 1;
@@ -209,15 +211,19 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     return origin != nullptr && !topic_settings(origin->configs, shard_.options()).queue.obeys_ttl();
   }
 
+  static Result<bool, Refusal> lost_original(std::string_view why) {
+    return unexpected(Refusal{.error = ErrorCode::kResourceNotFound,
+                              .message = fmt::format("its content was not copied, and {}", why),
+                              .is_orphan = true});
+  }
+
   // False if it needs another plan.
   Result<bool, Refusal> add(const Letter& letter) {
     const RecordBatchView::Record content = only_record(letter.content);
     // Nothing else tells whether a letter that a client wrote without the id means this topic.
     if (letter.facts.is_pointer && !letter.facts.topic_id && letter.mover == kNoProducer &&
         content.timestamp > letter.timestamp_ms)
-      return unexpected(
-          Refusal{ErrorCode::kResourceNotFound,
-                  "its content was not copied, and the message at its offset is newer than the letter"});
+      return lost_original("the message at its offset is newer than the letter");
     const auto target = targets_.target_of(letter, content);
     if (!target) return unexpected(target.error());
     const bool stays_letter = target_keeps_letters_ && request_.target_topic != letter.facts.topic;
@@ -309,9 +315,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (!topic) return unexpected(topic.error());
     const metadata::PartitionInfo* origin =
         shard_.cluster().partition(first.facts.topic, first.facts.partition);
-    if (origin == nullptr || first.facts.offset < 0)
-      return unexpected(
-          Refusal{ErrorCode::kResourceNotFound, "its content was not copied, and the original is deleted"});
+    if (origin == nullptr || first.facts.offset < 0) return lost_original("the original is deleted");
     // Letters of older versions have no id, but the stamp of their batch names the partition that wrote them.
     const std::optional<metadata::Copy>& copy = (*topic)->copy;
     const bool is_of_source =
@@ -322,10 +326,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
             ? first.facts.topic_id == (*topic)->id
             : first.mover == kNoProducer || first.mover == partition::move_stamp(origin->log_id, 0).id;
     if (!is_same && !is_of_source)
-      return unexpected(Refusal{
-          ErrorCode::kResourceNotFound,
-          fmt::format("its content was not copied, and the original was in an earlier topic named '{}'",
-                      first.facts.topic)});
+      return lost_original(fmt::format("the original was in an earlier topic named '{}'", first.facts.topic));
     fetching_ = offsets_to_fetch(letters_, fetches_singly_);
     read_records_anywhere(shard_, origin->log_id, fetching_, then(&RedriveRun::fetched));
     return false;

@@ -28,8 +28,9 @@ Result<const metadata::Topic*, RedriveTargets::Refusal> RedriveTargets::topic_fo
   const bool is_own_target = operation == metadata::AclOperation::kWrite && request_.target_topic.empty();
   const char* advice =
       is_own_target ? "; create that queue or topic again, or name another one with --to" : "";
-  return unexpected(
-      Refusal{ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no topic '{}'{}", name, advice)});
+  return unexpected(Refusal{.error = ErrorCode::kUnknownTopicOrPartition,
+                            .message = fmt::format("there is no topic '{}'{}", name, advice),
+                            .is_orphan = is_own_target || operation == metadata::AclOperation::kRead});
 }
 
 // The target takes a moved batch unseen, so its rules are checked here.
@@ -59,11 +60,12 @@ Result<RedriveTargets::Target, RedriveTargets::Refusal> RedriveTargets::target_o
   if (request_.target_topic.empty() && metadata::names_subscription(**topic, letter.group) &&
       !shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group))
     return unexpected(Refusal{
-        ErrorCode::kGroupIdNotFound,
-        fmt::format(
+        .error = ErrorCode::kGroupIdNotFound,
+        .message = fmt::format(
             "its subscription '{}' does not exist, so nobody would get it; create that again, or send the "
             "letter to all subscriptions with --to {}",
-            letter.group, name)});
+            letter.group, name),
+        .is_orphan = true});
   // If the group does not read the topic any more, the operator can name the topic to reach all groups.
   const bool is_for_its_group =
       name == letter.topic && (shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group) ||

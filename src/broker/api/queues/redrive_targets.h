@@ -21,6 +21,7 @@ class RedriveTargets {
     kafka::ErrorCode error;
     std::string message;
     bool has_expired = false;
+    bool is_orphan = false;  // the letter's queue, topic, subscription or original is deleted
   };
   struct Target {
     LogId partition;
