@@ -4,6 +4,7 @@
 #include <compare>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace kontiki {
 
@@ -18,6 +19,11 @@ struct Taker {
   bool expects_no_results = false;  // see docs/design/jobs.md
   // kHttp: the worker's name, or empty. kTethered: the member id of the tether.
   std::string name = {};
+
+  // All pages and commands call the worker so. An HTTP take without a name has a random member id.
+  std::string worker_name(std::string_view member) const {
+    return name.empty() ? std::string(kind == Kind::kHttp ? "http" : member) : name;
+  }
 
   friend auto operator<=>(const Taker&, const Taker&) = default;
 };

@@ -154,7 +154,7 @@ Standing standing_of(const JobView& view, Offset job) {
     const Window::Range& range = view.window.find(job)->second;
     standing.state = JobState::kLocked;
     const Holder& holder = *range.holder;
-    standing.worker = holder.taker.name.empty() ? holder.member : holder.taker.name;
+    standing.worker = holder.taker.worker_name(holder.member);
     standing.lock_ends_ms = wall_end_of(range, view.now);
   } else if (part.has_result()) {
     standing = {.state = JobState::kFinished, .deliveries = part.deliveries, .end = JobNotes::End::kAccepted};

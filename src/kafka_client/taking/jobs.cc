@@ -5,6 +5,7 @@
 #include "kafka_client/taking/jobs.h"
 
 #include "kafka_client/jobs/new_group.h"
+#include "kafka_client/taking/busy_workers.h"
 #include "kafka_client/taking/front_takes.h"
 #include "kafka_client/taking/job_errors.h"
 #include "kafka_client/taking/job_protocol.h"
@@ -391,6 +392,8 @@ class Takers::State {
       if (expects_no_results && response.keeps_results && response.has_jobs && response.partitions.empty())
         continue;
       Taken taken(queue, name, protocol, answer);
+      if (taken.has_more() && wanted.queues.size() > 1)
+        busy_.note_jobs(client, wanted, queue, taker_for(wanted, false));
       if (taken.has_more()) co_return taken;
       const bool had_gaps = taken.has_leftovers();
       // Below feature level 13 nothing is prefetched, and a leader of the release before refuses a take without slots.
@@ -427,6 +430,7 @@ class Takers::State {
   // It is emptied when it reaches kNotedQueuesMax.
   std::map<WatchKey, std::string> warnings_;
   const std::vector<Verdict> no_verdicts_;
+  BusyWorkers busy_;
   LostTakes lost_;
   JoinedCalls joined_;
 };

@@ -30,11 +30,6 @@ void add_failure(share::NoteJobs& note, Offset first, Offset last, std::string t
     note.failures.push_back({first, last, std::move(text)});
 }
 
-std::string worker_behind(std::string_view member, const Taker& taker) {
-  if (!taker.name.empty()) return taker.name;
-  return std::string(taker.kind == Taker::Kind::kHttp ? "http" : member);
-}
-
 }  // namespace
 
 JobJournal::JobJournal(const SharePart& base, Revocations& revocations)
@@ -211,7 +206,7 @@ void JobJournal::note_asked(const std::string& group, std::string_view member, c
   std::string name = taker.kind == Taker::Kind::kHttp ? taker.name : std::string();
   if (activity != &own_ && !member.empty()) {
     activity->taken_ms = now_ms();
-    name = worker_behind(member, taker);
+    name = taker.worker_name(member);
   }
   if (!name.empty()) activity->stats.asked_by(std::move(name), now_ms());
 }
@@ -235,7 +230,7 @@ std::map<std::string, std::int64_t> JobJournal::workers_of(std::string_view grou
     for (const std::string& name : activity->stats.workers_since(now_ms() - span_ms)) workers[name] = 0;
   if (const share::Window* known = log_.window(group))
     for (const auto& [member, held] : known->held())
-      workers[worker_behind(member, held.holder->taker)] += held.records;
+      workers[held.holder->taker.worker_name(member)] += held.records;
   while (workers.size() > JobStats::kWorkersMax) workers.erase(std::prev(workers.end()));
   return workers;
 }
