@@ -41,6 +41,28 @@ std::int64_t whole_size_of(const TierFigures& figures, const metadata::RemovalFa
                                              waiting_bytes, static_cast<double>(figures.local_bytes))));
 }
 
+// Retention takes a batch only when all its messages have expired. So this gives the first offset of the first batch that
+// has a message of that time or later, or -1. A partition whose leader does not answer is left out.
+Task<ByPartition> first_batches_since(Client& client, const std::vector<TopicPartition>& partitions,
+                                      std::int64_t time_ms) {
+  const auto led = co_await client.by_leader(partitions);
+  ByPartition firsts;
+  for (const auto& at : led) {
+    kafka::ListOffsetsRequest request;
+    for (const TopicPartition& one : at.second)
+      entry_for(request.topics, &kafka::ListOffsetsRequest::Topic::name, one.topic)
+          .partitions.push_back(
+              {.partition_index = one.partition, .timestamp = time_ms, .whole_batch = true});
+    const auto asking = client.call(at.first, request);
+    const auto response = co_await attempt(asking);
+    if (!response) continue;
+    for (const auto& topic : response->topics)
+      for (const auto& one : topic.partitions)
+        if (one.error_code == kafka::ErrorCode::kNone) firsts[one.partition_index] = one.offset;
+  }
+  co_return firsts;
+}
+
 Task<std::vector<ByPartition>> share_starts_in(Client& client, const std::string& topic) {
   const std::string any;
   const std::vector<Group> groups = co_await list_groups(client, any);
@@ -78,8 +100,8 @@ Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
   for (const auto& [one, gaps] : ends.gaps) facts.gaps[one.partition] = gaps;
   const std::vector<std::int64_t> times_ms = preview.times_ms();
   for (const std::int64_t time_ms : times_ms) {
-    found = co_await known_offsets_at(client, partitions, time_ms, Isolation::kUncommitted);
-    facts.offsets_at[time_ms] = by_number(found);
+    ByPartition firsts = co_await first_batches_since(client, partitions, time_ms);
+    facts.offsets_at[time_ms] = std::move(firsts);
     for (auto& [number, offset] : facts.offsets_at[time_ms])
       if (offset < 0 && facts.ends.contains(number)) offset = facts.ends[number];
   }

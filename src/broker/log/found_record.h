@@ -14,6 +14,7 @@ namespace kontiki::broker {
 struct FoundRecord {
   Offset offset;
   std::int64_t timestamp = -1;
+  Offset batch = kNoOffset;  // the first offset of its batch that the log still has; a TimeLookup sets it
 };
 
 // How much work a lookup may be.

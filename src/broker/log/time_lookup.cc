@@ -76,6 +76,7 @@ bool TimeLookup::look_into(ShardContext& shard, const storage::TimestampOffset& 
   const auto view = RecordBatchView::parse(batch.batch.bytes());
   if (!record && !is_newest && view && view->record_count() <= view->last_offset_delta()) return false;
   if (!record && !is_cut) record = whole_batch(batch, from_);  // its header promised more than it holds
+  if (record) record->batch = whole_batch(batch, from_).offset;
   if (record && (!best_ || record->timestamp > best_->timestamp)) best_ = record;
   return !is_cut || (best_ && !is_newest);
 }

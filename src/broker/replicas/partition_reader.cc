@@ -296,7 +296,7 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
   answer.error_code = step.error;
   if (!step.found || step.found->offset >= end)
     return answer;  // -1 and -1: there is none, or it is undecided
-  answer.offset = step.found->offset.value;
+  answer.offset = (want.whole_batch ? step.found->batch : step.found->offset).value;
   answer.timestamp = step.found->timestamp;
   answer.leader_epoch = state().leader_epoch_of_offset(step.found->offset);
   return answer;

@@ -22,6 +22,7 @@ struct ListOffsetsRequest {
     // earliest on the broker itself (8), -5: latest in remote storage (9), -6: earliest not there yet (11)
     std::int64_t timestamp = 0;
     bool include_gaps = false;  // Kontiki's own
+    bool whole_batch = false;   // likewise: a time gives the first offset of its record's batch
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -30,6 +31,7 @@ struct ListOffsetsRequest {
       v("current_leader_epoch", current_leader_epoch, since(4));
       v("timestamp", timestamp);
       v.tagged("include_gaps", include_gaps, 32000, since(6));
+      v.tagged("whole_batch", whole_batch, 32001, since(6));
     }
   };
 

@@ -25,7 +25,7 @@ struct RemovalFacts {
   std::int32_t partitions = 0;
   ByPartition starts = {};
   ByPartition ends = {};
-  // By time: the first offset that is not older, or the end.
+  // By time: the start of the first batch with a message that is not older, or the end.
   std::map<std::int64_t, ByPartition> offsets_at = {};
   ByPartition sizes = {};  // in bytes
   // The first unfinished offsets of each share group that reads the topic. None: not known.
