@@ -68,6 +68,7 @@ struct RestorePlan {
   // These topics get the cluster's default number of replicas, and not the saved one.
   std::set<std::string> with_default_replicas = {};
   RestoredRanks ranks = {};
+  std::size_t rules_of_copies = 0;  // that --as adds before the messages are loaded
   // Each sentence names a topic of which retention would delete needed messages. The user has to choose then.
   std::vector<std::string> expiry_losses = {};
   SchemaMarks schema_marks = {};  // of the records, if topics are chosen

@@ -41,7 +41,7 @@ Outcome<void> check_rules_fit(Session& session, const Manifest& manifest) {
       saved + " that these brokers would not apply");
 }
 
-Outcome<void> deny_copies_like_originals(Io& io, Session& session, const RestorePlan& plan,
+Outcome<void> deny_copies_like_originals(Io& io, Session& session, RestorePlan& plan,
                                          const std::vector<kafka_client::AccessRule>& saved_rules,
                                          bool is_dry_run) {
   const auto present = session.wait(kafka_client::list_rules(session.client()), "list the rules");
@@ -58,6 +58,7 @@ Outcome<void> deny_copies_like_originals(Io& io, Session& session, const Restore
     }
   }
   if (added.empty()) return {};
+  plan.rules_of_copies = added.size();
   if (!is_dry_run)
     if (const auto made = session.run(kafka_client::create_rules(session.client(), added), "add the rule");
         !made)

@@ -13,8 +13,8 @@ namespace kontiki::backup {
 Outcome<void> check_rules_fit(Session& session, const Manifest& manifest);
 
 // For --as: each copy gets the rules that deny something on its original. Those are the cluster's, or else `saved_rules` if
-// this user may not list them. A dry run only tells of them.
-Outcome<void> deny_copies_like_originals(Io& io, Session& session, const RestorePlan& plan,
+// this user may not list them. The plan gets their number. A dry run only tells of them.
+Outcome<void> deny_copies_like_originals(Io& io, Session& session, RestorePlan& plan,
                                          const std::vector<kafka_client::AccessRule>& saved_rules,
                                          bool is_dry_run);
 

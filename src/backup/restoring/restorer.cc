@@ -92,8 +92,8 @@ class Restore {
     if (!stop_) remove_mark();
     if (stop_) return incomplete(*stop_);
     print_restored(io_, options_, plan_,
-                   {manifest_.groups.size() - failed_groups_.size(), rules_, quotas_, schemas_, schedules_,
-                    users, problems_});
+                   {manifest_.groups.size() - failed_groups_.size(), rules_ + plan_.rules_of_copies, quotas_,
+                    schemas_, schedules_, users, problems_});
     if (problems_.empty() && manifest_.lacks.empty()) return {};
     if (problems_.empty())
       return failed(

@@ -82,6 +82,7 @@ Outcome<backup::Renaming> rename_chosen(Io& io, backup::RestoreOptions& options,
 Outcome<void> show_restore_plan(Io& io, Session& session, const backup::RestoreOptions& options,
                                 const backup::RestorePlan& plan) {
   const backup::Manifest& manifest = plan.manifest;
+  const std::size_t rules = manifest.rules.size() + plan.rules_of_copies;
   const auto schemas = options.omits_schemas
                            ? Outcome<std::size_t>(0)
                            : backup::restore_schemas(session, plan.reader, options.topics, plan.schema_marks,
@@ -101,7 +102,7 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const backup::RestoreO
         {"topic_names", names},
         {"messages", plan.bucket == nullptr ? json::value(manifest.messages()) : json::value()},
         {"groups", manifest.groups.size()},
-        {"rules", manifest.rules.size()},
+        {"rules", rules},
         {"quotas", manifest.quotas.size()},
         {"schemas", *schemas},
         {"schedules", manifest.schedules.size()},
@@ -115,7 +116,7 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const backup::RestoreO
   if (plan.bucket != nullptr) fmt::print(io.out, "would read {}\n", plan.bucket->objects_text());
   fmt::print(io.out, "would restore these topics, {}, {}, {}, {} and {}; nothing was changed\n",
              count_of(manifest.groups.size(), "group"), count_of(manifest.schedules.size(), "schedule"),
-             count_of(*schemas, "schema"), count_of(manifest.rules.size(), "rule"),
+             count_of(*schemas, "schema"), count_of(rules, "rule"),
              count_of(manifest.quotas.size(), "quota"));
   return {};
 }
