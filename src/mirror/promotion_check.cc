@@ -4,6 +4,7 @@
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka_client/mirrors/copied_state.h"
+#include "kafka_client/mirrors/mirrors.h"
 #include "metadata/move_targets.h"
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
@@ -90,14 +91,18 @@ class PromotionCheck {
       list_.blocks(
           "topic", name,
           fmt::format("The topic '{}' has no copy. {}", name,
-                      view_->topics.contains(name) ? taken_name(mirror_.mirror).reason
+                      view_->topics.contains(name) ? named(taken_name(mirror_.mirror).reason, name)
                                                    : "Wait a moment, or see `kontiki mirror status`."));
     }
   }
 
+  std::string named(std::string advice, const std::string& topic) const {
+    return kafka_client::with_mirror_names(std::move(advice), work_.name, {&topic, 1});
+  }
+
   void sort_copy(const std::string& name, const CopyView& copy, const Listed* listed) {
-    const auto stopped = [&name](const std::string& reason) {
-      return fmt::format("The copy '{}' has stopped. {}", name, reason);
+    const auto stopped = [&](const std::string& reason) {
+      return fmt::format("The copy '{}' has stopped. {}", name, named(reason, name));
     };
     if (copy.copy.stop == states::kDeleted && listed == nullptr)
       list_.warns("topic", name, stopped(copy.copy.stop_reason));
@@ -206,7 +211,7 @@ class PromotionCheck {
       else
         list_.blocks("topic", name,
                      fmt::format("{} Save them, and leave the topic out with {}.", text,
-                                 excluding_command(mirror_.mirror)));
+                                 named(excluding_command(mirror_.mirror), name)));
     }
   }
 

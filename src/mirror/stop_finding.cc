@@ -10,7 +10,7 @@
 namespace kontiki::mirror {
 
 std::vector<Finding> stop_findings(NodeId broker, const std::vector<MirrorProgress>& mirrors) {
-  std::vector<std::string> stopped;
+  std::vector<std::string> stopped, commands;
   for (const MirrorProgress& mirror : mirrors) {
     std::set<std::string> causes{mirror.state};
     for (const auto& topic : mirror.topics) causes.insert(topic.state);
@@ -18,17 +18,18 @@ std::vector<Finding> stop_findings(NodeId broker, const std::vector<MirrorProgre
     std::erase_if(causes, [](const std::string& state) {
       return state.empty() || state == states::kDeleted || !kafka_client::is_mirror_trouble(state);
     });
-    if (!causes.empty())
-      stopped.push_back(fmt::format("the mirror {} ({})", mirror.name, fmt::join(causes, ", ")));
+    if (causes.empty()) continue;
+    stopped.push_back(fmt::format("the mirror {} ({})", mirror.name, fmt::join(causes, ", ")));
+    commands.push_back(fmt::format("`kontiki mirror status {}`", mirror.name));
   }
   if (stopped.empty()) return {};
-  return {
-      Finding{FindingKind::kStoppedMirror,
-              broker,
-              {},
-              fmt::format("broker {} has stopped copying all or a part of {}", broker.value,
-                          fmt::join(stopped, " and ")),
-              "The copies fall behind their source. `kontiki mirror status NAME` says why, and what to do."}};
+  return {Finding{FindingKind::kStoppedMirror,
+                  broker,
+                  {},
+                  fmt::format("broker {} has stopped copying all or a part of {}", broker.value,
+                              fmt::join(stopped, " and ")),
+                  fmt::format("The copies fall behind their source. To learn why, and what to do, run {}.",
+                              fmt::join(commands, " and "))}};
 }
 
 }  // namespace kontiki::mirror

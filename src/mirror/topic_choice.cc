@@ -54,9 +54,9 @@ std::vector<std::string> pattern_warnings(const MirrorView& view, const kafka::M
 
 std::string excluding_command(const metadata::Mirror& mirror) {
   constexpr std::size_t kRepeatedBytesMax = 200;
-  if (mirror.exclude.empty()) return "`kontiki mirror alter --exclude TOPIC`";
+  if (mirror.exclude.empty()) return "`kontiki mirror alter <mirror> --exclude '<topic>'`";
   const bool is_quotable = mirror.exclude.size() <= kRepeatedBytesMax && !mirror.exclude.contains('\'');
-  return fmt::format("`kontiki mirror alter --exclude '{}|TOPIC'`",
+  return fmt::format("`kontiki mirror alter <mirror> --exclude '{}|<topic>'`",
                      is_quotable ? mirror.exclude : "PRESENT_PATTERN");
 }
 

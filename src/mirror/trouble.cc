@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/printable.h"
+#include "kafka_client/mirrors/mirrors.h"
 
 #include <algorithm>
 
@@ -26,8 +27,9 @@ void Journal::raise(const std::string& subject, const Trouble& trouble) {
   if ((known != raised_.end() && known->second == trouble.state) || !lines_.allows(loop_.now_us())) return;
   if (raised_.size() >= kRaisedMax) raised_.clear();
   raised_[subject] = trouble.state;
+  const std::string any_topic = "TOPIC";
   log(LogLevel::kWarning, "The mirror {} does not copy {} ({}). {}", mirror_, printable(subject),
-      trouble.state, printable(trouble.reason));
+      trouble.state, printable(kafka_client::with_mirror_names(trouble.reason, mirror_, {&any_topic, 1})));
 }
 
 void Journal::clear(const std::string& subject) {

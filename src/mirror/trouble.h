@@ -11,9 +11,10 @@
 
 namespace kontiki::mirror {
 
+// kafka_client::with_mirror_names() fills in the two names.
 inline constexpr std::string_view kSaveTheCopy =
-    "The copy may have messages that exist nowhere else. Keep them with `kontiki mirror promote --topics TOPIC --force`. "
-    "Or save them with `kontiki backup`; the mirror copies the topic again once the copy is deleted.";
+    "The copy may have messages that exist nowhere else. Keep them with "
+    "`kontiki mirror promote <mirror> --topics '<topic>' --force`. Or save them with `kontiki backup`; the mirror copies the topic again once the copy is deleted.";
 
 struct Trouble {
   std::string_view state = states::kFailing;

@@ -5,8 +5,13 @@
 #include "metadata/types.h"
 #include "records/json_fields.h"
 
+#include <boost/algorithm/string/replace.hpp>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <utility>
 
 namespace kontiki::kafka_client {
@@ -49,17 +54,36 @@ void add_topics(std::map<std::string, JoinedTopic> topics, MirrorStatus& status)
     if (shown.state.empty()) shown.state = is_known ? mirror_state::kCopying : mirror_state::kStarting;
     if (!is_known) shown.lag = shown.lag_ms = -1;
     if (shown.lag == 0 && is_mirror_trouble(shown.state)) shown.lag = -1;  // the source may have more by now
-    knows_lag = knows_lag &&
-                (is_known || shown.state == mirror_state::kPromoted || shown.state == mirror_state::kDeleted);
+    // Nothing is on its way to these topics, so they do not hide the lag of the others.
+    const bool is_apart = shown.state == mirror_state::kPromoted || shown.state == mirror_state::kDeleted ||
+                          shown.state == mirror_state::kNameTaken;
+    knows_lag = knows_lag && (is_known || is_apart);
     is_doubtful = is_doubtful || (is_known && shown.lag < 0);
     status.lag += std::max<std::int64_t>(shown.lag, 0);
     status.lag_ms = std::max(status.lag_ms, shown.lag_ms);
     if (is_mirror_trouble(shown.state)) ++status.troubled_topics;
     status.topics.push_back(std::move(shown));
   }
-  if (!knows_lag) status.lag = status.lag_ms = -1;
+  const auto is_taken = [](const auto& one) { return one.state == mirror_state::kNameTaken; };
+  const bool copies_nothing = !status.topics.empty() && std::ranges::all_of(status.topics, is_taken);
+  if (!knows_lag || copies_nothing) status.lag = status.lag_ms = -1;
   if (is_doubtful && status.lag == 0) status.lag = -1;
   if (is_doubtful && status.lag_ms == 0) status.lag_ms = -1;
+}
+
+// Topics with the same trouble get one command, which names up to kNamedMax of them.
+void name_advised_topics(MirrorStatus& status) {
+  constexpr std::size_t kNamedMax = 50;
+  std::map<std::string, std::vector<MirrorStatus::Topic*>> by_reason;
+  for (MirrorStatus::Topic& topic : status.topics)
+    if (topic.reason.contains("<topic>")) by_reason[topic.reason].push_back(&topic);
+  for (const auto& [reason, all] : by_reason)
+    for (const auto some : std::views::chunk(all, kNamedMax)) {
+      std::vector<std::string> names;
+      for (const MirrorStatus::Topic* topic : some) names.push_back(topic->name);
+      const std::string advice = with_mirror_names(reason, status.stored.name, names);
+      for (MirrorStatus::Topic* topic : some) topic->reason = advice;
+    }
 }
 
 // The source may send any bytes.
@@ -78,6 +102,15 @@ boost::json::array mirror_texts(const std::vector<std::string>& texts) {
 bool is_mirror_trouble(std::string_view state) {
   return state != mirror_state::kCopying && state != mirror_state::kStarting &&
          state != mirror_state::kPromoting && state != mirror_state::kPromoted;
+}
+
+std::string with_mirror_names(std::string advice, std::string_view mirror,
+                              std::span<const std::string> topics) {
+  std::string pattern = fmt::format("{}", fmt::join(topics, "|"));
+  boost::replace_all(pattern, ".", "[.]");
+  boost::replace_all(advice, "<mirror>", mirror);
+  boost::replace_all(advice, "<topic>", pattern);
+  return advice;
 }
 
 MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
@@ -120,6 +153,7 @@ MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
         "A topic that you may not describe has trouble. Ask an administrator to run `kontiki mirror status`.");
   }
   add_topics(std::move(topics), status);
+  name_advised_topics(status);
   return status;
 }
 

@@ -45,6 +45,10 @@ struct MirrorStatus {
 
 // Whether the state needs an operator, or the source.
 bool is_mirror_trouble(std::string_view state);
+// Puts the names in place of <mirror> and <topic> in the commands of an advice. The pullers leave that to the reader's
+// side, which knows the topics that the user may see.
+std::string with_mirror_names(std::string advice, std::string_view mirror,
+                              std::span<const std::string> topics);
 // Joins the metadata with the answers of the brokers' pullers. Pure.
 MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
                            std::span<const kafka::MirrorProgressResponse::Mirror> told);

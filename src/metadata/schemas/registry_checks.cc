@@ -126,7 +126,7 @@ SchemaVerdict Registry::check(const SchemaChange& change, std::uint32_t level) c
     return schema_fault(
         SchemaFault::kNotPermitted,
         "A mirror copies the schemas of another cluster, so they are read-only here. Change them at "
-        "its source, or run `kontiki mirror promote`, or `kontiki mirror alter NAME --schemas false`.");
+        "its source, or promote the mirror, or alter it with --schemas false.");
   if (change.action == SchemaChange::kImport)
     return check_page(change.page, !change.mirror.is_zero() && level >= kLevelOfSkippedNumbers);
   if (change.revision != revision_of(change.subject))
