@@ -122,6 +122,7 @@ Task<broker::Usage> History::read_usage() {
 }
 
 Task<> History::sample_minutes() {
+  co_await queues_.note_first_queues();
   while (true) {
     co_await until_next(kMinuteUs);
     const broker::Usage usage = co_await read_usage();

@@ -50,9 +50,18 @@ class QueueReports {
       if (!decoded) return false;
       periods_[period.number("start_ms", 0, INT64_MAX)].add(decoded->figures);
     }
+    is_new_ = is_new_.value_or(true) && fields.flag("is_new");
     const auto total = decode(fields.text("total"));
     if (total) total_.add(total->figures);
     return total && error.empty();
+  }
+
+  // No broker has a sample before the end of a queue's first minute. It had no job when its period began.
+  void begin_if_new(std::int64_t start_ms) {
+    if (!is_new_.value_or(false) || !samples_.empty()) return;
+    auto& sum = samples_[start_ms];
+    for (const char* name : QueueSample::kCounts) sum[name] = 0;
+    sum["all_partitions"] = 0;
   }
 
   bool has_names() const { return !total_.names.empty(); }
@@ -106,6 +115,7 @@ class QueueReports {
   std::map<std::int64_t, std::map<std::string, std::int64_t>> samples_;  // by time and count
   std::map<std::int64_t, broker::JobFigures> periods_;                   // by their start
   broker::JobFigures total_;
+  std::optional<bool> is_new_;  // by all reports
 };
 
 // A name is a part of a job's value, so it needs the right to list jobs.
@@ -144,6 +154,7 @@ Task<Answer> show_queue_history(Call& call, History& history) {
   bool shows_names = true;
   if (reports.has_names()) shows_names = co_await may_see_job_names(call, queues[0]);
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
+  reports.begin_if_new(now_ms - now_ms % span->period_ms);
   json::object shown{{"samples", reports.samples(now[0].dead >= 0)},
                      {"start_ms", span->start_ms(now_ms)},
                      {"end_ms", now_ms},

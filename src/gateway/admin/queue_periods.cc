@@ -70,20 +70,31 @@ void QueuePeriods::Period::shrink() {
   largest.swap(smaller);
 }
 
+void QueuePeriods::add_to(const HistorySpan& span, const TopicId& queue, std::int64_t time_ms,
+                          const QueuePeriod& more) {
+  Period& period = periods_[period_file(span, time_ms)];
+  if (const std::int64_t start_ms = time_ms - time_ms % span.period_ms; period.start_ms != start_ms)
+    period = {.start_ms = start_ms};
+  if (period.queues.size() >= kQueuesMax && !period.queues.contains(queue)) return;
+  std::string& encoded = period.queues[queue];
+  QueuePeriod sum = stored_period(encoded);
+  sum.figures.add(more.figures);
+  sum.figures.keep_busiest_names(broker::JobFigures::kNamesMax);
+  if (more.sample) sum.sample = more.sample;
+  encoded = sum.encode();
+  period.is_changed = true;
+  while (period.file_bytes() > kPeriodBytesMax) period.shrink();
+}
+
 void QueuePeriods::add(const TopicId& queue, std::int64_t time_ms, const QueuePeriod& more) {
+  for (const HistorySpan& span : kHistorySpans) add_to(span, queue, time_ms, more);
+}
+
+// A sample belongs to the period that it ends.
+void QueuePeriods::begin(const TopicId& queue, std::int64_t time_ms, QueueSample led) {
   for (const HistorySpan& span : kHistorySpans) {
-    Period& period = periods_[period_file(span, time_ms)];
-    if (const std::int64_t start_ms = time_ms - time_ms % span.period_ms; period.start_ms != start_ms)
-      period = {.start_ms = start_ms};
-    if (period.queues.size() >= kQueuesMax && !period.queues.contains(queue)) continue;
-    std::string& encoded = period.queues[queue];
-    QueuePeriod sum = stored_period(encoded);
-    sum.figures.add(more.figures);
-    sum.figures.keep_busiest_names(broker::JobFigures::kNamesMax);
-    if (more.sample) sum.sample = more.sample;
-    encoded = sum.encode();
-    period.is_changed = true;
-    while (period.file_bytes() > kPeriodBytesMax) period.shrink();
+    led.time_ms = time_ms - time_ms % span.period_ms;
+    if (led.time_ms > 0) add_to(span, queue, led.time_ms - 1, {.sample = led});
   }
 }
 

@@ -57,6 +57,9 @@ class QueuePeriods {
   using Files = std::vector<std::pair<std::string, Slice>>;  // names and contents
 
   void add(const TopicId& queue, std::int64_t time_ms, const QueuePeriod& more);
+  // The queue is new at `time_ms`. Each span gets a sample without jobs at the start of that period, so that the first
+  // period shows its adds. `led` has only the numbers of partitions.
+  void begin(const TopicId& queue, std::int64_t time_ms, QueueSample led);
   // Calls `take` with each period that has data, and with its start. The oldest comes first.
   void visit(const TopicId& queue, const HistorySpan& span, std::int64_t now_ms,
              const std::function<void(std::int64_t, QueuePeriod)>& take) const;
@@ -77,6 +80,8 @@ class QueuePeriods {
     std::size_t file_bytes() const;  // Invariant: at most kPeriodBytesMax.
     void shrink();
   };
+
+  void add_to(const HistorySpan& span, const TopicId& queue, std::int64_t time_ms, const QueuePeriod& more);
 
   std::map<std::string, Period> periods_;  // by the name of the file
 };

@@ -7,6 +7,7 @@
 #include "broker/queue/figures/queue_tally.h"
 #include "broker/queue/queues.h"
 #include "coro/aside.h"
+#include "metadata/queues.h"
 #include "sasl/crypto.h"
 
 #include <functional>
@@ -18,6 +19,7 @@ namespace {
 
 constexpr const char* kUnfinishedPeriodFile = "new";
 constexpr std::int64_t kAwaitSaveUs = 10 * kMillisecondUs;
+constexpr std::int64_t kAwaitReadyUs = 100 * kMillisecondUs;
 
 struct FreshFigures {
   std::optional<TopicId> only = {};
@@ -43,6 +45,18 @@ Task<FreshFigures> ask_for_fresh_figures(LocalBroker& local, const std::optional
       taken.only = topic == nullptr ? TopicId() : topic->id;
     }
     take_fresh_figures(broker.shard(0), std::move(taken), std::move(set));
+  });
+}
+
+using QueueIds = std::optional<std::set<TopicId>>;  // none: the broker is not ready
+
+Task<QueueIds> ask_for_queue_ids(LocalBroker& local) {
+  return local.ask<QueueIds>([](broker::Broker& broker, const Setter<QueueIds>& set) {
+    if (!broker.ready()) return set(std::nullopt);
+    std::set<TopicId> ids;
+    for (const auto& [name, topic] : broker.shard(0).cluster().topics())
+      if (metadata::is_queue(topic.configs)) ids.insert(topic.id);
+    set(std::move(ids));
   });
 }
 
@@ -96,6 +110,19 @@ void QueueRecorder::open(env::Disk& disk, const std::string& data_dir) {
         "Some files in {} cannot be read, so the charts of queues have gaps. No job is affected.", folder_);
 }
 
+Task<> QueueRecorder::note_queues() {
+  QueueIds ids = co_await ask_for_queue_ids(services_.broker);
+  if (ids) known_ = std::move(ids);
+}
+
+Task<> QueueRecorder::note_first_queues() {
+  while (true) {
+    co_await note_queues();
+    if (known_) co_return;
+    co_await services_.loop.pause(kAwaitReadyUs);
+  }
+}
+
 // A request may be cancelled, and the figures that it has taken from the shards must still arrive.
 Task<TopicId> QueueRecorder::collect(std::optional<std::string> queue, std::int64_t time_ms) {
   Future<TopicId> id(services_.loop.executor);
@@ -121,9 +148,12 @@ Task<> QueueRecorder::end_minute(std::int64_t end_ms,
                              now.all_partitions,
                              {now.partitions, now.ready, now.locked, now.waiting, now.dead, now.written,
                               now.succeeded, now.failed}};
-    if (now.id && sample.counts != QueueSample().counts)
-      periods_.add(*now.id, end_ms - 1, {.sample = sample});
+    if (!now.id || sample.counts == QueueSample().counts) continue;
+    if (is_new(*now.id))
+      periods_.begin(*now.id, end_ms - 1, {.all_partitions = now.all_partitions, .counts = {now.partitions}});
+    periods_.add(*now.id, end_ms - 1, {.sample = sample});
   }
+  co_await note_queues();
   periods_.expire(end_ms - 1);
   if (!is_saving_) saving_ = save();
 }
@@ -187,6 +217,7 @@ Task<json::object> QueueRecorder::report(std::string queue, const HistorySpan& s
   total.figures.keep_busiest_names(broker::QueueTally::kNamesMax);
   json::object answer;
   answer["jobs"] = std::move(samples);
+  answer["is_new"] = is_new(id);
   answer["periods"] = std::move(periods);
   answer["total"] = sasl::to_base64(total.encode());
   co_return answer;

@@ -11,6 +11,7 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace kontiki::gateway {
@@ -20,6 +21,8 @@ class QueueRecorder {
   explicit QueueRecorder(Services& services) : services_(services) {}
 
   void open(env::Disk& disk, const std::string& data_dir);  // reads the files
+  // Waits until the broker is ready, and notes the queues that exist then. All others are new.
+  Task<> note_first_queues();
   // The minute before `end_ms` is over. `queues` outlives the Task.
   Task<> end_minute(std::int64_t end_ms, const std::map<std::string, broker::QueueMetrics>& queues);
   // Writes the tries before `end_ms`, so that a kill loses few.
@@ -32,11 +35,15 @@ class QueueRecorder {
   Task<TopicId> collect(std::optional<std::string> queue, std::int64_t time_ms);
   Task<> add_fresh(std::optional<std::string> queue, std::int64_t time_ms, Setter<TopicId> done);
   Task<> save();
+  Task<> note_queues();
+  bool is_new(const TopicId& queue) const { return known_ && !known_->contains(queue); }
 
   Services& services_;
   env::Disk* disk_ = nullptr;  // null until open()
   std::string folder_;
   QueuePeriods periods_;
+  // The queues at the end of the last minute, or at the broker's start. None: it was not ready yet.
+  std::optional<std::set<TopicId>> known_;
   bool is_saving_ = false;
   bool has_failed_ = false;       // the last save
   std::list<Task<>> collecting_;  // bounded by the requests
