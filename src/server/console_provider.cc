@@ -82,7 +82,11 @@ ConsoleProvider::ConsoleProvider(const OauthConfig& config, Providers& providers
     rules.audiences = {config_.console.client};
     rules.audience_claim = "aud";
     rules.nonce = nonce;
-    return keys_.check_by(rules, token, wall_ms);
+    auto checked = keys_.check_by(rules, token, wall_ms);
+    // The provider has just answered, so an outage is over. A code cannot be used again, and the login waits for the keys.
+    if (!checked && checked.error().kind == sasl::TokenError::Kind::kLacksKeys)
+      checked.error().kind = sasl::TokenError::Kind::kAwaitingKeys;
+    return checked;
   };
   log(LogLevel::kInfo, "the console's single sign-on needs this redirect URI for the client {} at {}: {}",
       console.client, keys_.issuer(), options_.url_of(gateway::kCallbackPath));
