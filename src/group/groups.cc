@@ -80,13 +80,22 @@ void Groups::has_one_less(const std::string& topic) {
 
 void Groups::erase(Map::iterator group) {
   bytes_ -= group->first.size() + group->second.bytes();
-  for (const auto& [partition, committed] : group->second.offsets) has_one_less(partition.topic);
+  for (const auto& [partition, committed] : group->second.offsets) {
+    has_one_less(partition.topic);
+    if (watcher_ != nullptr) watcher_->offset_deleted(group->first, partition);
+  }
+  if (watcher_ != nullptr) watcher_->group_deleted(group->first);
   groups_.erase(group);
 }
-Offsets::iterator Groups::erase(Group& group, Offsets::iterator offset) {
+Offsets::iterator Groups::erase(const std::string& name, Group& group, Offsets::iterator offset) {
   bytes_ -= bytes_of(offset->first, offset->second);
   has_one_less(offset->first.topic);
+  if (watcher_ != nullptr) watcher_->offset_deleted(name, offset->first);
   return group.offsets.erase(offset);
+}
+
+void Groups::members_changed(const std::string& name, const Group& group) {
+  if (watcher_ != nullptr) watcher_->members_changed(name, group);
 }
 
 bool Groups::has_expired(const Group& group, std::int64_t now_ms, std::int64_t retention_ms) const {
@@ -128,7 +137,7 @@ std::set<std::pair<std::string, TopicId>> Groups::topics() const {
 
 // ---- the log --------------------------------------------------------------------------------------------
 
-void Groups::apply(const Entry& entry) {
+void Groups::apply(const Entry& entry, Watcher* watcher) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
   applied_ = entry.header.index;
   if (entry.header.kind == EntryKind::kTermStart) started_term_ = entry.header.term;
@@ -140,7 +149,9 @@ void Groups::apply(const Entry& entry) {
               "the log of a group coordinator holds a command that this version cannot read at index {} "
               "(term {}); it was written by a newer Kontiki: run that version or a later one on this node",
               entry.header.index.value, entry.header.term.value));
+  watcher_ = watcher;
   std::visit([&]<typename T>(T&& body) { execute(std::forward<T>(body)); }, std::move(*command));
+  watcher_ = nullptr;
 }
 
 void Groups::execute(BeginGeneration&& command) {
@@ -155,6 +166,7 @@ void Groups::execute(BeginGeneration&& command) {
   group.members = std::move(command.members);
   group.consumers.clear();
   bytes_ += group.bytes_of_members();
+  members_changed(command.group, group);
 }
 
 void Groups::execute(BecomeClassic&& command) {
@@ -174,6 +186,7 @@ void Groups::execute(Assign&& command) {
     bytes_ += member.assignment.size();
   }
   group->state = State::kStable;
+  members_changed(command.group, *group);
 }
 
 void Groups::execute(ReplaceMember&& command) {
@@ -188,6 +201,7 @@ void Groups::execute(ReplaceMember&& command) {
   std::string id = command.member.id;
   group->members.insert_or_assign(std::move(id), std::move(command.member));
   bytes_ += group->bytes_of_members();
+  members_changed(command.group, *group);
 }
 
 void Groups::change(ChangeConsumers&& command, std::string_view protocol_type) {
@@ -205,17 +219,19 @@ void Groups::change(ChangeConsumers&& command, std::string_view protocol_type) {
   group.topics_version = is_empty ? 0 : command.topics_version;
   group.empty_ms = is_empty ? command.time_ms : kNoTime;
   bytes_ += group.bytes_of_members();
+  members_changed(command.group, group);
 }
 
 void Groups::execute(CommitOffsets&& command) {
   Group& group = find_or_create(command.group);
   for (auto& [partition, committed] : command.offsets) {
     committed.sent = applied_;
-    commit(group, partition, std::move(committed));
+    commit(command.group, group, partition, std::move(committed));
   }
 }
 
-void Groups::commit(Group& group, const TopicPartition& partition, Committed&& committed) {
+void Groups::commit(const std::string& name, Group& group, const TopicPartition& partition,
+                    Committed&& committed) {
   const auto [it, is_new] = group.offsets.try_emplace(partition);
   if (!is_new && !committed.replaces(it->second)) return;
   if (is_new)
@@ -224,6 +240,7 @@ void Groups::commit(Group& group, const TopicPartition& partition, Committed&& c
     bytes_ -= bytes_of(partition, it->second);
   bytes_ += bytes_of(partition, committed);
   it->second = std::move(committed);
+  if (watcher_ != nullptr) watcher_->committed(name, partition, it->second);
 }
 
 void Groups::execute(DeleteOffsets&& command) {
@@ -231,7 +248,7 @@ void Groups::execute(DeleteOffsets&& command) {
   if (group == nullptr) return;
   for (const TopicPartition& partition : command.partitions) {
     const auto it = group->offsets.find(partition);
-    if (it != group->offsets.end()) erase(*group, it);
+    if (it != group->offsets.end()) erase(command.group, *group, it);
   }
 }
 
@@ -255,7 +272,7 @@ void Groups::execute(DeleteTopicOffsets&& command) {
     for (auto it = group.offsets.lower_bound(first);
          it != group.offsets.end() && it->first.topic == command.topic;) {
       const TopicId& id = it->second.topic_id;
-      it = id.is_zero() || id == command.id ? erase(group, it) : std::next(it);
+      it = id.is_zero() || id == command.id ? erase(name, group, it) : std::next(it);
     }
   }
 }
@@ -266,7 +283,7 @@ void Groups::execute(Expire&& command) {
   Group& group = found->second;
   const Expiry expiry(group, command.now_ms, command.retention_ms);
   for (auto it = group.offsets.begin(); it != group.offsets.end();)
-    it = expiry.is_due(it->first, it->second) ? erase(group, it) : std::next(it);
+    it = expiry.is_due(it->first, it->second) ? erase(command.group, group, it) : std::next(it);
   if (group.state == State::kEmpty && group.offsets.empty()) erase(found);
 }
 
@@ -297,7 +314,7 @@ void Groups::execute(TellTransaction&& command) {
       Group& group = find_or_create(name);
       const auto known = group.offsets.find(partition);
       const bool is_overtaken = known != group.offsets.end() && known->second.sent > committed.sent;
-      if (!is_overtaken) commit(group, partition, std::move(committed));
+      if (!is_overtaken) commit(name, group, partition, std::move(committed));
     }
   }
 }

@@ -30,10 +30,21 @@ class Groups {
  public:
   using Map = std::map<std::string, Group, std::less<>>;
 
+  // Learns what an entry changes, while the entry is applied. It may not look at the Groups.
+  class Watcher {
+   public:
+    virtual ~Watcher() = default;
+    virtual void committed(const std::string& group, const TopicPartition& partition,
+                           const Committed& now) = 0;
+    virtual void offset_deleted(const std::string& group, const TopicPartition& partition) = 0;
+    virtual void members_changed(const std::string& name, const Group& group) = 0;
+    virtual void group_deleted(const std::string& group) = 0;  // after its offsets
+  };
+
   // The next entry of the log, without gaps (a violation is a programmer's error). A command that this
   // program does not understand ends the process (Reason::kDataMismatch): to skip what others apply is to
   // diverge.
-  void apply(const Entry& entry);
+  void apply(const Entry& entry, Watcher* watcher = nullptr);
 
   // ---- queries ----
   Index applied() const { return applied_; }
@@ -83,8 +94,9 @@ class Groups {
   void has_one_more(const std::string& topic);
   void has_one_less(const std::string& topic);
   void erase(Map::iterator group);
-  Offsets::iterator erase(Group& group, Offsets::iterator offset);
-  void commit(Group& group, const TopicPartition& partition, Committed&& committed);
+  Offsets::iterator erase(const std::string& name, Group& group, Offsets::iterator offset);
+  void members_changed(const std::string& name, const Group& group);
+  void commit(const std::string& name, Group& group, const TopicPartition& partition, Committed&& committed);
   bool read_state(ByteReader& in, std::uint16_t version);
   bool read_transactions(ByteReader& in, std::uint16_t version);
 
@@ -99,6 +111,7 @@ class Groups {
   // The offsets of each topic in all groups, counted; none is 0. Most topics that are deleted have none, and
   // to look for them in each group takes long.
   std::unordered_map<std::string, std::size_t> offsets_of_;
+  Watcher* watcher_ = nullptr;  // Invariant: null outside of apply().
 };
 
 }  // namespace kontiki::group

@@ -53,6 +53,8 @@ inline constexpr std::uint32_t kLevelOfSteps = 13;
 inline constexpr std::uint32_t kLevelOfChildJobs = 13;
 // A session of the console may be one of an identity provider, with groups and an end.
 inline constexpr std::uint32_t kLevelOfSignIn = 13;
+// Every leader of __consumer_offsets serves the committed offsets as records.
+inline constexpr std::uint32_t kLevelOfOffsetRecords = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

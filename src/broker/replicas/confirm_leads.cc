@@ -1,6 +1,6 @@
 #include "broker/replicas/confirm_leads.h"
 
-#include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 
 #include <memory>
@@ -31,7 +31,7 @@ void confirm_leads(ShardContext& home, const std::vector<LogId>& partitions, Lea
                              if (--all->open == 0) all->done(all->leads);
                            });
                          };
-                         const PartitionHost* host = at.is_stopped() ? nullptr : at.host(id);
+                         const ReplicaHost* host = at.is_stopped() ? nullptr : at.replicas().replica(id);
                          if (host == nullptr || !host->serves()) return tell(false);
                          host->replica()->confirm_lead(std::move(tell));
                        });

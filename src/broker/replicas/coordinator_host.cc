@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/printable.h"
+#include "broker/replicas/offsets_reader.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/usable_state.h"
 #include "broker/shard/shard_context.h"
@@ -43,7 +44,14 @@ CoordinatorHost::CoordinatorHost(ShardContext& shard, LogId id, TopicPartition n
                                  const group::Config& config, Prng prng)
     : CommandHost(shard, id, std::move(name)),
       topics_(shard.cluster(), shard.options()),
-      coordinator_(groups_, topics_, config, prng) {}
+      coordinator_(groups_, topics_, config, prng),
+      reader_(std::make_unique<OffsetsReader>(*this, groups_, topics_)) {}
+
+CoordinatorHost::~CoordinatorHost() = default;
+
+void CoordinatorHost::upkeep(std::int64_t) {
+  reader_->upkeep();
+}
 
 // ---- requests -------------------------------------------------------------------------------------------
 
@@ -192,9 +200,10 @@ void CoordinatorHost::forget_deleted_topics_later() {
 void CoordinatorHost::apply(std::span<const Entry> entries) {
   const bool served = coordinator_.is_serving();
   for (const Entry& entry : entries) {
-    groups_.apply(entry);
+    reader_->apply(entry);
     coordinator_.applied(entry, tell_time());
   }
+  reader_->applied();
   answer();
   pump_later();
   if (coordinator_.is_serving() && !served) forget_deleted_topics_later();
@@ -203,12 +212,15 @@ void CoordinatorHost::apply(std::span<const Entry> entries) {
 void CoordinatorHost::step_down() {
   knows_topics_ = false;
   coordinator_.step_down();
+  reader_->step_down();
 }
 
 bool CoordinatorHost::restore(const Slice& snapshot) {
   give_up();
   answer();
-  return is_usable(groups_.restore(snapshot.bytes()), state_name());
+  const auto restored = groups_.restore(snapshot.bytes());
+  reader_->restored();
+  return is_usable(restored, state_name());
 }
 
 bool CoordinatorHost::can_restore(const Slice& snapshot) const {

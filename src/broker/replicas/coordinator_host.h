@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <type_traits>
@@ -21,6 +22,8 @@
 #include <vector>
 
 namespace kontiki::broker {
+
+class OffsetsReader;
 
 struct DeleteGroupAsk {
   std::string group;
@@ -59,6 +62,7 @@ class CoordinatorHost final : public CommandHost {
  public:
   using Error = group::Error;
   CoordinatorHost(ShardContext& shard, LogId id, TopicPartition name, const group::Config& config, Prng prng);
+  ~CoordinatorHost() override;
 
   // Answered once, perhaps before this returns, also when the lead is lost.
   template <class Request>
@@ -78,6 +82,7 @@ class CoordinatorHost final : public CommandHost {
   void confirm(std::vector<std::string> groups, std::move_only_function<void(group::Error)> done);
   const group::Coordinator& coordinator() const { return coordinator_; }
   const group::Groups& groups() const { return groups_; }
+  OffsetsReader& reader() { return *reader_; }
 
   void topic_deleted(const std::string& topic, const TopicId& id);
   // Looks for the offsets of deleted topics itself: nobody tells of a deletion that came with a snapshot of
@@ -92,6 +97,7 @@ class CoordinatorHost final : public CommandHost {
   bool serves() const override { return leads() && coordinator_.is_serving(); }
 
   // ReplicaHost
+  void upkeep(std::int64_t steady_ms) override;
   void tell(const TransactionEvent& event, ToldDone done) override;
   const Participation* participation() const override { return &groups_.transactions(); }
 
@@ -131,6 +137,7 @@ class CoordinatorHost final : public CommandHost {
   group::Groups groups_;
   ClusterTopics topics_;
   group::Coordinator coordinator_;
+  const std::unique_ptr<OffsetsReader> reader_;  // never null
   bool knows_topics_ = false;  // the metadata was seen to be as new as the offsets, in this lead
 
   std::uint64_t next_token_ = 1;

@@ -2,6 +2,7 @@
 
 #include "broker/replicas/held_markers.h"
 #include "broker/replicas/rack_notes.h"
+#include "broker/replicas/reader_rules.h"
 #include "broker/shard/shard_context.h"
 #include "multiraft/repair/entry_fetcher.h"
 #include "partition/skips.h"
@@ -10,32 +11,6 @@
 
 namespace kontiki::broker {
 namespace {
-
-// What a lookup may ask for instead of a time, and the first version of the request that may.
-constexpr std::int64_t kLatest = -1;
-constexpr std::int64_t kEarliest = -2;
-constexpr std::int64_t kMaxTimestamp = -3;
-constexpr std::int64_t kEarliestLocal = -4;
-constexpr std::int64_t kLatestTiered = -5;
-constexpr std::int64_t kEarliestPendingUpload = -6;
-
-bool is_understood(std::int64_t timestamp, std::int16_t version) {
-  switch (timestamp) {
-    case kLatest:
-    case kEarliest:
-      return true;
-    case kMaxTimestamp:
-      return version >= 7;
-    case kEarliestLocal:
-      return version >= 8;
-    case kLatestTiered:
-      return version >= 9;
-    case kEarliestPendingUpload:
-      return version >= 11;
-    default:
-      return timestamp >= 0;
-  }
-}
 
 // Kafka's clients repeat a fetch after KAFKA_STORAGE_ERROR in silence, which is right only while a repair may come. They
 // pass CORRUPT_MESSAGE to the application. They ignore snapshot_id, which tells Kontiki's readers where to go on.
@@ -53,15 +28,7 @@ bool is_stranded(const ShardContext& shard, LogId log_id) {
 
 void PartitionReader::wake() {
   ++changes_;
-  if (purgatory_->empty()) return;
-  // A task of its own, since a fetch reads from the replica; and one for all fetches of a shard.
-  auto waiters = purgatory().take();
-  for (auto at = waiters.begin(); at != waiters.end();) {
-    const std::size_t number = at->shard;
-    std::vector<std::uint64_t> fetches;
-    for (; at != waiters.end() && at->shard == number; ++at) fetches.push_back(at->fetch);
-    shard().wake_fetches(number, std::move(fetches));
-  }
+  if (!purgatory_->empty()) wake_waiters(shard(), purgatory());
 }
 
 void PartitionReader::role_changed() {
@@ -93,12 +60,7 @@ PartitionReader::Rare& PartitionReader::rare() {
 }
 
 kafka::ErrorCode PartitionReader::check_leader(std::int32_t current_leader_epoch) const {
-  if (!host_.leads()) return kafka::ErrorCode::kNotLeaderOrFollower;
-  if (current_leader_epoch < 0) return kafka::ErrorCode::kNone;
-  const std::int32_t epoch = leader_epoch_of(replica()->term());
-  if (current_leader_epoch < epoch) return kafka::ErrorCode::kFencedLeaderEpoch;
-  if (current_leader_epoch > epoch) return kafka::ErrorCode::kUnknownLeaderEpoch;
-  return kafka::ErrorCode::kNone;
+  return check_epoch(replica(), current_leader_epoch);
 }
 
 // ---- Fetch ----------------------------------------------------------------------------------------------
@@ -113,18 +75,10 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
   data.error_code = check_leader(want.current_leader_epoch);
   if (data.error_code != kafka::ErrorCode::kNone && is_stranded(shard(), host_.id()))
     data.error_code = kafka::ErrorCode::kCorruptMessage;
-  if (data.error_code == kafka::ErrorCode::kNotLeaderOrFollower ||
-      data.error_code == kafka::ErrorCode::kFencedLeaderEpoch) {
-    const bool is_elsewhere = data.error_code == kafka::ErrorCode::kNotLeaderOrFollower;
-    const ShardContext::Leader leader =
-        is_elsewhere ? shard().other_leader_of(host_.id()) : shard().leader_of(host_.id());
-    if (leader.node != kNoNode) data.current_leader = {leader.node.value, leader_epoch_of(leader.term)};
+  if (data.error_code != kafka::ErrorCode::kNone) {
+    redirect_fetch(shard(), host_.id(), data);
+    return answer;
   }
-  // The client knows a later epoch: this leader was replaced, or the topic is a new one under an old name. On
-  // UNKNOWN_LEADER_EPOCH the Java consumer would ask here again and again until its metadata is old.
-  if (data.error_code == kafka::ErrorCode::kUnknownLeaderEpoch)
-    data.error_code = kafka::ErrorCode::kNotLeaderOrFollower;
-  if (data.error_code != kafka::ErrorCode::kNone) return answer;
   // A leader that has not applied its whole log knows neither how far consumers may read nor what was deleted.
   answer.undecided = !serves();
   if (answer.undecided && shard().raft().entry_fetcher().is_stopped_by_loss(*replica())) {
@@ -239,6 +193,7 @@ void PartitionReader::read(const kafka::FetchRequest::Partition& want, std::int8
 kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
     const kafka::ListOffsetsRequest::Partition& want, std::int16_t version, std::int8_t isolation_level,
     OffsetSearch& search) {
+  using namespace lookup_time;
   search.pending.reset();
   kafka::ListOffsetsResponse::Partition answer{.partition_index = want.partition_index};
   answer.error_code = check_leader(want.current_leader_epoch);
@@ -259,8 +214,7 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
   if (!serves() &&
       !(want.timestamp == kEarliest && shard().raft().entry_fetcher().is_stopped_by_loss(*replica()))) {
     // The start and the watermark may still lie below what an earlier leader told.
-    answer.error_code =
-        version >= 5 ? kafka::ErrorCode::kOffsetNotAvailable : kafka::ErrorCode::kLeaderNotAvailable;
+    answer.error_code = not_available_in(version);
     return answer;
   }
   if (want.include_gaps)

@@ -49,8 +49,12 @@ std::optional<std::vector<std::string>> ClusterTopics::look_for(const std::strin
   const re2::RE2 expression(regex, options);
   if (!expression.ok()) return std::nullopt;
   std::vector<std::string> names;
+  // A wildcard alone gives a consumer no internal topic.
+  const auto is_offered = [names_offsets = regex.contains("consumer_offsets")](const std::string& name) {
+    return !metadata::is_internal_topic(name) || (names_offsets && name == metadata::kGroupsTopic);
+  };
   for (const auto& [name, topic] : cluster_.topics())
-    if (!metadata::is_internal_topic(name) && re2::RE2::FullMatch(name, expression)) names.push_back(name);
+    if (is_offered(name) && re2::RE2::FullMatch(name, expression)) names.push_back(name);
   return names;
 }
 

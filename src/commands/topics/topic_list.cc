@@ -39,13 +39,18 @@ kafka_client::Offsets replica_sizes(Session& session, const ClusterInfo& cluster
 
 std::map<std::string, TopicSize> topic_sizes(Session& session, const ClusterInfo& cluster) {
   std::vector<TopicPartition> all;
-  for (const TopicInfo& topic : cluster.topics)
+  std::vector<TopicPartition> counted;  // the offsets of an internal topic do not count messages
+  for (const TopicInfo& topic : cluster.topics) {
     std::ranges::move(partitions_in(topic), std::back_inserter(all));
+    if (!metadata::is_internal_topic(topic.name))
+      std::ranges::move(partitions_in(topic), std::back_inserter(counted));
+  }
   const auto isolation = kafka_client::Isolation::kUncommitted;
-  const auto begins =
-      session.wait(kafka_client::known_offsets_at(session.client(), all, kafka_client::kBeginning, isolation))
-          .value_or(kafka_client::Offsets());
-  const auto ends = session.wait(kafka_client::known_ends(session.client(), all, isolation))
+  const auto begins = session
+                          .wait(kafka_client::known_offsets_at(session.client(), counted,
+                                                               kafka_client::kBeginning, isolation))
+                          .value_or(kafka_client::Offsets());
+  const auto ends = session.wait(kafka_client::known_ends(session.client(), counted, isolation))
                         .value_or(kafka_client::LogEnds());
   const kafka_client::Offsets bytes = replica_sizes(session, cluster);
   std::map<std::string, TopicSize> sizes;

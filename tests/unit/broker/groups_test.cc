@@ -335,7 +335,7 @@ TEST_F(OneShardGroupsTest, ACoordinatorMakesSureOfItsLeadOnceForManyGroups) {
   EXPECT_EQ(fetched.groups.back().topics.at(0).partitions.at(0).committed_offset, 9);
 }
 
-TEST_F(GroupsTest, TheCoordinatorsTopicHoldsNoMessages) {
+TEST_F(GroupsTest, TheCoordinatorsTopicTakesNoMessages) {
   const std::string topic(metadata::kGroupsTopic);
   coordinator("g");
   ASSERT_TRUE(world.wait_leader("t", 0));

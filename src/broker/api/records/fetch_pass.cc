@@ -3,11 +3,14 @@
 #include "broker/api/records/answer_budget.h"
 #include "broker/api/records/nearest_replica.h"
 #include "broker/replicas/command_host.h"
+#include "broker/replicas/coordinator_host.h"
+#include "broker/replicas/offsets_reader.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 namespace kontiki::broker {
@@ -25,7 +28,7 @@ FetchAnswer elsewhere(ShardContext& shard, const FetchRead& read) {
   return answer;
 }
 
-// A coordinator keeps no messages, now or ever.
+// A coordinator of transactions has no records.
 FetchAnswer empty(const FetchRead& read) {
   FetchAnswer answer;
   answer.data.partition_index = read.want.partition;
@@ -41,8 +44,22 @@ bool is_at_end(const FetchAnswer& answer) {
   return answer.bytes == 0 && !answer.more && !answer.undecided && !has_error(answer);
 }
 
+FetchAnswer fetch_step(PartitionHost& host, const FetchPass& pass, const kafka::FetchRequest::Partition& want,
+                       const PartitionReader::FetchLimits& limits) {
+  return pass.near.empty() ? host.reader().fetch(want, pass.isolation_level, limits)
+                           : fetch_nearest(host, pass.near, want, pass.isolation_level, limits);
+}
+
+// Only the leader has these records, so a consumer's rack does not matter.
+FetchAnswer fetch_step(CoordinatorHost& host, const FetchPass& pass,
+                       const kafka::FetchRequest::Partition& want,
+                       const PartitionReader::FetchLimits& limits) {
+  return host.reader().fetch(want, pass.isolation_level, limits);
+}
+
 // One step. True if the partition may give more.
-bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, FetchRead& read) {
+template <class Host>
+bool read_from(AnswerBudget& budget, Host& host, FetchPass& pass, FetchRead& read) {
   if (pass.nothing_yet && !budget.has_room()) {
     pass.lost_grant = true;
     pass.nothing_yet = false;
@@ -60,8 +77,7 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
   }
   const PartitionReader::FetchLimits limits{
       .step_bytes = kStepBytes, .bytes_max = pass.bytes_left, .whole_first = pass.nothing_yet};
-  FetchAnswer step = pass.near.empty() ? host.reader().fetch(want, pass.isolation_level, limits)
-                                       : fetch_nearest(host, pass.near, want, pass.isolation_level, limits);
+  FetchAnswer step = fetch_step(host, pass, want, limits);
   if (step.bytes > pass.bytes_left) {
     pass.overdrawn_bytes = step.bytes - pass.bytes_left;
     pass.overdrawn_shard = read.shard;
@@ -86,18 +102,13 @@ bool read_from(AnswerBudget& budget, PartitionHost& host, FetchPass& pass, Fetch
     step.batches = std::move(answer.batches);
     answer = std::move(step);
   }
-  host.reader().name_aborted(answer, begun);
+  if constexpr (std::is_same_v<Host, PartitionHost>) host.reader().name_aborted(answer, begun);
   return more;
 }
 
 // True if the partition is to be visited once more.
-bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
-  if (const CommandHost* coordinator = shard.replicas().command_host(read.log_id)) {
-    if (pass.kind == FetchPass::Kind::kRead)
-      read.answer = coordinator->leads() ? empty(read) : elsewhere(shard, read);
-    return false;
-  }
-  PartitionHost* host = shard.host(read.log_id);
+template <class Host>
+bool visit_host(ShardContext& shard, Host* host, FetchPass& pass, FetchRead& read) {
   const FetchWaiter waiter{pass.home, pass.run};
   switch (pass.kind) {
     case FetchPass::Kind::kRead:
@@ -122,6 +133,16 @@ bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
       if (host != nullptr) host->reader().purgatory().remove(waiter);
       return false;
   }
+  return false;
+}
+
+bool visit(ShardContext& shard, FetchPass& pass, FetchRead& read) {
+  const CommandHost* commands = shard.replicas().command_host(read.log_id);
+  if (commands == nullptr) return visit_host(shard, shard.host(read.log_id), pass, read);
+  if (CoordinatorHost* host = shard.replicas().coordinator(read.log_id))
+    return visit_host(shard, host, pass, read);
+  if (pass.kind == FetchPass::Kind::kRead)
+    read.answer = commands->leads() ? empty(read) : elsewhere(shard, read);
   return false;
 }
 

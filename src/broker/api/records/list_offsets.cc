@@ -6,7 +6,10 @@
 #include "broker/cluster/placement/leader_wait.h"
 #include "broker/replicas/command_host.h"
 #include "broker/replicas/confirm_leads.h"
+#include "broker/replicas/coordinator_host.h"
+#include "broker/replicas/offsets_reader.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/reader_rules.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/shard_context.h"
@@ -56,9 +59,15 @@ void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
     if (!lookup.is_confirmed && !is_stranded && lookup.answer.error_code == kafka::ErrorCode::kNone) {
       lookup.search = {};
       lookup.answer = {.partition_index = lookup.want.partition_index};
-      lookup.answer.error_code =
-          lookup.version >= 5 ? kafka::ErrorCode::kOffsetNotAvailable : kafka::ErrorCode::kLeaderNotAvailable;
+      lookup.answer.error_code = not_available_in(lookup.version);
     }
+    return;
+  }
+  if (CoordinatorHost* host = shard.is_stopped() ? nullptr : shard.replicas().coordinator(lookup.log_id)) {
+    lookup.answer = host->reader().list_offsets(lookup.want, lookup.version);
+    if (!lookup.is_confirmed && lookup.answer.error_code == kafka::ErrorCode::kNone)
+      lookup.answer = {.partition_index = lookup.want.partition_index,
+                       .error_code = not_available_in(lookup.version)};
     return;
   }
   lookup.search = {};
@@ -66,7 +75,7 @@ void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
   lookup.answer.partition_index = lookup.want.partition_index;
   if (const CommandHost* coordinator = shard.replicas().command_host(lookup.log_id);
       coordinator != nullptr && coordinator->leads()) {
-    // It keeps no messages, now or ever: the ends are the same, and no time is found.
+    // A coordinator of transactions has no records: the ends are the same, and no time is found.
     if (lookup.want.timestamp == -1 || lookup.want.timestamp == -2) lookup.answer.offset = 0;
     return;
   }

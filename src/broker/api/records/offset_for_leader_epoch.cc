@@ -6,7 +6,10 @@
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
 #include "broker/cluster/placement/leader_wait.h"
+#include "broker/replicas/coordinator_host.h"
+#include "broker/replicas/offsets_reader.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/replicas.h"
 
 #include <memory>
 #include <unordered_set>
@@ -51,6 +54,8 @@ void ask(PendingEpochs run, const OffsetForLeaderEpochLookup& lookup) {
                   [run = std::move(run), lookup, answer](ShardContext&) { answered(run, lookup, answer); });
     };
     if (PartitionHost* host = at.host(lookup.log_id))
+      return host->reader().end_of_epoch(lookup.want, std::move(done));
+    if (CoordinatorHost* host = at.replicas().coordinator(lookup.log_id))
       return host->reader().end_of_epoch(lookup.want, std::move(done));
     done({.error_code = kafka::ErrorCode::kNotLeaderOrFollower, .partition = lookup.want.partition});
   });

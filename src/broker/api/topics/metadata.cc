@@ -15,6 +15,7 @@
 
 #include "base/utf8.h"
 #include "broker/admin/topic_plan.h"
+#include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
 #include "broker/api/topics/sender.h"
 #include "broker/cluster/cluster_node.h"
@@ -257,6 +258,11 @@ void create_missing(const SharedMetadataRun& run) {
   for (const auto& asked : *run->request.topics) {
     if (commands.size() >= kCreationsMax) break;
     if (is_by_id(asked) || !asked.name || shard.cluster().topic(*asked.name) != nullptr) continue;
+    if (*asked.name == metadata::kGroupsTopic) {  // a monitoring tool may start before the first group
+      ++run->open;
+      ensure_coordinators(shard, metadata::kGroupsTopic, [run] { create_one_done(run); });
+      continue;
+    }
     auto plan = planner.create_default(*asked.name);
     if (plan)
       commands.emplace(*asked.name, std::move(*plan));
