@@ -93,7 +93,7 @@ export function refusable(answer) {
  */
 export async function rightsOn(about, signal) {
   if (session.read_only) return [];
-  if (session.user === null) return null;
+  if (session.user === null && !about.topic) return null; // a mirror's copy is read-only also without users
   return get("api/rights", about, signal).then(
     ({ may }) => may,
     () => null,

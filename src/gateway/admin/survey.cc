@@ -105,8 +105,11 @@ TopicSurvey topic_survey(broker::ShardBroker& shard, const Identity& identity, P
 }
 
 std::vector<std::string> rights_survey(const broker::CallerRef& caller, const std::string& topic,
-                                       const std::string& group) {
+                                       const std::string& group, const metadata::Topic* found) {
   using enum AclOperation;
+  // A mirror's copy is read-only for everybody. Only a copy that has stopped takes new settings.
+  const bool is_copy = found != nullptr && found->is_copy() && may_on_topic(caller, kDescribe, topic);
+  const bool follows_source = is_copy && !found->copy->has_ended();
   const auto on_group = [&](AclOperation operation, const std::string& name) {
     return caller == nullptr || caller->may(operation, metadata::AclResource::kGroup, name);
   };
@@ -118,12 +121,13 @@ std::vector<std::string> rights_survey(const broker::CallerRef& caller, const st
       {"create-schedule", caller == nullptr || caller->may_any(kWrite, metadata::AclResource::kTopic)},
       {"change-access", on_cluster(kAlter)},
       {"change-mirrors", on_cluster(kAlter)},
-      {"send", may_on_topic(caller, kWrite, topic)},
-      {"change-settings", may_on_topic(caller, kAlterConfigs, topic)},
+      {"send", !is_copy && may_on_topic(caller, kWrite, topic)},
+      {"change-settings", !follows_source && may_on_topic(caller, kAlterConfigs, topic)},
       {"delete-topic", may_on_topic(caller, kDelete, topic)},
-      {"purge", may_on_topic(caller, kDelete, topic)},
-      {"cancel-waiting", may_on_topic(caller, kDelete, topic)},
-      {"finish-letters", may_on_topic(caller, kRead, topic) && on_group(kRead, kafka::redrive_group(topic))},
+      {"purge", !is_copy && may_on_topic(caller, kDelete, topic)},
+      {"cancel-waiting", !is_copy && may_on_topic(caller, kDelete, topic)},
+      {"finish-letters",
+       !is_copy && may_on_topic(caller, kRead, topic) && on_group(kRead, kafka::redrive_group(topic))},
       {"rewind", on_group(kRead, group)},
       {"delete-group", on_group(kDelete, group)}};
   std::vector<std::string> allowed;
@@ -198,7 +202,7 @@ Task<std::vector<std::string>> survey_rights(Call& call, std::string topic, std:
       [identity = call.client->identity(), topic = std::move(topic), group = std::move(group)](
           broker::Broker& broker, const Setter<Names>& set) {
         set(rights_survey(broker::caller_of(broker.shard(0), identity.user, identity.groups, identity.remote),
-                          topic, group));
+                          topic, group, broker.shard(0).cluster().topic(topic)));
       });
 }
 
