@@ -9,7 +9,7 @@ import { jobButtons } from "./job-changes.js";
 import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.js";
 import { fetchPage } from "./job-pages.js";
 import { progressOf } from "./job-reports.js";
-import { findJob, lockOf, nameOf, openDeadJob, outcomeOf, priorityOf, stateOf, triesOf, waitOf } from "./job-view.js";
+import { findJob, lockOf, nameOf, openDeadJob, outcomeOf, priorityOf, stateOf, triesOf, verbOf, waitOf } from "./job-view.js";
 import { cursorPager } from "./list.js";
 import { lineOf } from "./message-view.js";
 import { explain, routes, toast } from "./page.js";
@@ -50,7 +50,7 @@ const STATES = {
       kind: "wide",
       cell: (job) => [
         outcomeOf(job),
-        typeof job.run_ms === "number" && h("small", {}, ` ran for ${duration(job.run_ms)}`),
+        typeof job.run_ms === "number" && h("small", {}, ` ${verbOf(job.outcome)} for ${duration(job.run_ms)}`),
       ],
     },
   ],

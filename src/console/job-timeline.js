@@ -1,7 +1,7 @@
 // The timeline of a job: its arrival, its tries, and the waits between them.
 import { h } from "./dom.js";
 import { duration, localTime, zone } from "./format.js";
-import { runningMs, waitOf } from "./job-view.js";
+import { runningMs, verbOf, waitOf } from "./job-view.js";
 import { badge, bar, muted, named, notice, section } from "./widgets.js";
 
 /** @import {Job} from "#api" */
@@ -47,7 +47,7 @@ export function timelineSection(job) {
       [h("strong", {}, `Try ${attempt} `), badge(tone, words)],
       muted(
         run !== null && bar(run, Math.max(...runs.map(Number)), "Run time, beside the longest", tone),
-        run === null ? "ran" : `${outcome === "running" ? "running for" : "ran for"} ${duration(run)}`,
+        run === null ? verbOf(outcome) : `${verbOf(outcome)} for ${duration(run)}`,
         worker && [" on ", named(worker)],
         !!before && started_ms !== null && started_ms >= before && `, after a wait of ${duration(started_ms - before)}`,
       ),

@@ -79,6 +79,15 @@ export function outcomeOf({ outcome }) {
   return outcome && badge(outcome === "accepted" ? "good" : "warn", outcome === "accepted" ? "succeeded" : outcome);
 }
 
+/**
+ * Only a handler's own verdict proves that it has started. Otherwise the job may just have waited in its worker.
+ * @param {string | null | undefined} outcome of a try
+ */
+export function verbOf(outcome) {
+  if (outcome === "running") return outcome;
+  return ["accepted", "failed", "rejected", "snoozed"].includes(outcome ?? "") ? "ran" : "was locked";
+}
+
 /** @param {Job} job */
 export function priorityOf({ priority }) {
   return priority && badge(priority.startsWith("high") ? "warn" : "plain", priority);

@@ -172,7 +172,7 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
 void print_history(Io& io, const JobHistory& history, std::int64_t now_ms) {
   if (history == JobHistory()) return;
   fmt::print(io.out, "history{}\n", history.is_incomplete ? " (some tries are no longer known)" : "");
-  Table table({"  try", "started", "ran for", "worker", "outcome", "error"});
+  Table table({"  try", "started", "locked for", "worker", "outcome", "error"});
   for (JobTry one : history.tries) {
     if (one.outcome == TryOutcome::kRunning) one.ended_ms = now_ms;
     table.add({fmt::format("  {}", one.attempt), one.started_ms < 0 ? "-" : time_text(one.started_ms),
