@@ -15,7 +15,6 @@ namespace {
 constexpr std::int64_t kExpiredRangesMax = 2048;
 constexpr std::size_t kLeftoverPartsMax = 4096;  // in one change
 constexpr std::int64_t kOftenMax = 5;            // deliveries that make a suspect, however high the limit is
-constexpr std::int32_t kPrefetchTriesMin = 3;    // so a lost first try leaves one that is not the last
 
 std::int64_t allowance(const Window& window, const std::string& member, const Settings& settings,
                        std::int64_t records_max) {
@@ -162,7 +161,11 @@ std::optional<Offset> Acquisition::next(Offset end) const {
 bool Acquisition::take(Offset last) {
   bool has_taken = false;
   while (const auto at = next(last + 1)) {
-    const Offset to = std::min(next_run()->last, last);
+    if (*at >= prefetch_end_ && may_prefetch()) {
+      end_prefetch();
+      continue;
+    }
+    const Offset to = std::min({next_run()->last, last, *at < prefetch_end_ ? prefetch_end_ - 1 : last});
     has_taken |= *at >= window_.end() ? take_new(*at, to) : take_again(*at, to);
   }
   from_ = std::max(from_, last + 1);

@@ -20,6 +20,7 @@
 #include "share/offset_set.h"
 #include "share/settings.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -43,6 +44,7 @@ struct Choice {
 // Whether the jobs of a queue may wait in a worker. A crash costs each of them a try, and they hold their place in a limit
 // while they do not run. `tries` is negative if they are unlimited.
 bool allows_prefetch(std::int32_t tries, const JobLimits& limits);
+inline constexpr std::int32_t kPrefetchTriesMin = 3;  // A lost first try then leaves one that is not the last.
 
 class Acquisition {
  public:
@@ -59,6 +61,10 @@ class Acquisition {
   std::int64_t pass(Offset last);
   // How many of all those were delivered before.
   std::int64_t passed_old() const { return passed_old_; }
+
+  // Whether a further job may go beyond the slots. If so, the caller names each job whose own tries are too few for that.
+  bool may_prefetch() const { return left_ > slots_; }
+  void end_prefetch_at(Offset job) { prefetch_end_ = std::min(prefetch_end_, job); }
 
   const std::vector<Part>& acquired() const { return acquired_; }  // rising
   // In a fair group: the first jobs of keys whose turn it was, and that are not among those.
@@ -96,6 +102,7 @@ class Acquisition {
   std::int64_t slots_ = 0;  // those of them that need not be in their first try
   std::int64_t room_ = 0;   // ranges that may still be added
   std::int64_t passed_old_ = 0;
+  Offset prefetch_end_ = kOffsetMax;  // Jobs from here on go only to slots.
   mutable bool out_of_room_ = false;
   bool ends_prefetch_ = false;
 

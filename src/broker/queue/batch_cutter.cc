@@ -3,6 +3,8 @@
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
+#include "kafka/job_headers.h"
+#include "share/acquisition.h"
 
 #include <algorithm>
 #include <utility>
@@ -12,6 +14,12 @@ namespace {
 
 constexpr std::size_t kKeptMax = 64;
 constexpr std::int64_t kKeptUs = 10'000'000;
+constexpr std::int32_t kRecordsOfShortBatch = 16;  // Reading such a batch again costs less than keeping it.
+
+bool has_few_tries(const RecordBatchView::Record& record) {
+  const std::int64_t tries = kafka::own_tries_of(record);
+  return tries > 0 && tries < share::kPrefetchTriesMin;
+}
 
 }  // namespace
 
@@ -52,6 +60,22 @@ Slice BatchCutter::cut(LogId partition, const Slice& batch, std::span<const shar
   return with_records(view, records, found, Codec::kNone);
 }
 
+Offset BatchCutter::first_with_few_tries(LogId partition, const RecordBatchView& batch, Offset from) {
+  const Offset base = batch.base_offset();
+  if (batch.codec() != Codec::kNone || batch.record_count() > kRecordsOfShortBatch) {
+    const std::vector<std::int32_t>& deltas = unpacked(partition, batch).with_few_tries;
+    const auto found = std::ranges::lower_bound(deltas, from - base);
+    return found == deltas.end() ? share::kOffsetMax : base + std::int64_t{*found};
+  }
+  Offset found = share::kOffsetMax;
+  batch.for_each([&](const RecordBatchView::Record& record) {
+    const Offset job = base + std::int64_t{record.offset_delta};
+    if (job >= from && has_few_tries(record)) found = job;
+    return found == share::kOffsetMax;
+  });
+  return found;
+}
+
 const BatchCutter::Unpacked& BatchCutter::unpacked(LogId partition, const RecordBatchView& batch) {
   const auto known = std::ranges::find_if(kept_, [&](const Unpacked& one) {
     return one.base_offset == batch.base_offset() && one.partition == partition && one.crc == batch.crc();
@@ -87,8 +111,10 @@ void BatchCutter::unpack(const RecordBatchView& batch, Unpacked& into) const {
     into.records.push_back({record.offset_delta,
                             static_cast<std::uint32_t>(record.whole.data() - records.data()),
                             static_cast<std::uint32_t>(record.whole.size())});
+    if (has_few_tries(record)) into.with_few_tries.push_back(record.offset_delta);
     return true;
   });
+  std::ranges::sort(into.with_few_tries);
   // The broker does not check the offsets inside of a compressed batch when it arrives.
   if (!is_sound || !std::ranges::is_sorted(into.records, {}, &Unpacked::Record::offset_delta))
     into.records = {};

@@ -24,6 +24,8 @@ class BatchCutter {
 
   // The result is never larger than `batch`. It is `batch` if that cannot be unpacked, or has none of the records.
   Slice cut(LogId partition, const Slice& batch, std::span<const share::Part> acquired);
+  // Returns the batch's first job from `from` on whose own tries are too few to wait in a worker, or share::kOffsetMax.
+  Offset first_with_few_tries(LogId partition, const RecordBatchView& batch, Offset from);
 
  private:
   struct Unpacked {
@@ -37,8 +39,12 @@ class BatchCutter {
     std::uint32_t crc = 0;
     Slice bytes = {};                  // empty unless the batch is compressed
     std::vector<Record> records = {};  // by offset; empty if the batch cannot be unpacked
+    std::vector<std::int32_t> with_few_tries = {};  // These offset deltas rise.
 
-    std::size_t memory() const { return sizeof(Unpacked) + bytes.size() + records.size() * sizeof(Record); }
+    std::size_t memory() const {
+      return sizeof(Unpacked) + bytes.size() + records.size() * sizeof(Record) +
+             with_few_tries.size() * sizeof(std::int32_t);
+    }
   };
   const Unpacked& unpacked(LogId partition, const RecordBatchView& batch);
   void unpack(const RecordBatchView& batch, Unpacked& into) const;

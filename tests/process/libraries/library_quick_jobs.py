@@ -224,14 +224,16 @@ def a_handler_with_two_tries_holds_nothing(scene: Scene) -> None:
     holds_nothing(scene, handlers={"job": {"tries": 2}})
 
 
-def a_job_with_two_own_tries_closes_the_room(scene: Scene) -> None:
+def a_job_with_two_own_tries_keeps_its_place(scene: Scene) -> None:
+    """The leader gives it only to a free slot, so the worker must first run the jobs that it holds."""
     scene.create(tries=5)
-    scene.caller().call("add", "job", None, tries=2)
-    proxy = scene.proxy()
-    worker = start(scene, proxy)
-    scene.add(**jobs_of("job", 12))
+    before, behind = jobs_of("before", 40), jobs_of("behind", 20)
+    scene.add(**before)
+    scene.caller().call("add", "job", None, id="middle", tries=2)
+    scene.add(**behind)
+    worker = start(scene, scene.proxy())
     scene.counts()
-    same((len(worker.started()), proxy.seen("prefetch=")), (13, []))
+    same(worker.started(), [*before, "middle", *behind])
 
 
 ALL_WAYS = [one_slot_keeps_the_order, short_jobs_do_not_wait_behind_a_long_one, a_stop_gives_held_jobs_back,
@@ -240,7 +242,7 @@ BOTH_LANGUAGES = [a_crash_costs_a_held_job_only_its_first_try, four_slow_jobs_ru
                   no_held_job_starts_after_a_purge, no_held_job_starts_after_its_cancellation,
                   the_option_0_turns_it_off, slow_jobs_are_not_held, a_slow_link_closes_the_room,
                   a_queue_with_two_tries_holds_nothing, a_handler_with_two_tries_holds_nothing,
-                  a_job_with_two_own_tries_closes_the_room, quick_jobs_are_prefetched_by_default]
+                  a_job_with_two_own_tries_keeps_its_place, quick_jobs_are_prefetched_by_default]
 
 
 class LibraryQuickJobs(ProcessTest):

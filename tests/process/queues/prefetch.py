@@ -58,6 +58,19 @@ class Prefetch(JobCalls, CommandTest):
                 self.assertEqual((len(answer["messages"]), "allows_prefetch" in answer), (3 if allows else 1, allows))
                 self.assertEqual(len(self.ask_for("max=0&prefetch=2", queue)["messages"]), int(allows))
 
+    def test_a_job_with_two_own_tries_needs_a_slot(self) -> None:
+        for before in 2, 50:  # The leader reads short and long batches in different ways.
+            with self.subTest(before):
+                queue = f"q{before}"
+                self.do(f"queue create {queue} --lock 1h")
+                own = [{"value": count, "headers": {"kontiki-tries": count}} for count in "321"]
+                self.http.post(f"/queues/{queue}/add", {"jobs": [*[{"value": "a"}] * before, *own, {"value": "z"}]})
+                self.assertEqual(tries(self.ask_for("max=1&prefetch=99", queue)), ["a:1"] * before + ["3:1"])
+                for job in "2:1", "1:1":
+                    self.assertEqual(tries(self.ask_for("max=0&prefetch=99", queue)), [])
+                    self.assertEqual(tries(self.ask_for("max=1&prefetch=99", queue)), [job])
+                self.assertEqual(tries(self.ask_for("max=0&prefetch=99", queue)), ["z:1"])
+
     def test_an_ordered_queue_gives_one_job_of_each_key(self) -> None:
         self.fill("jobs", "--ordered", "aabbc")
         self.assertEqual(tries(self.ask_for("max=1&prefetch=9&wait=30s")), ["a:1", "b:1", "c:1"])

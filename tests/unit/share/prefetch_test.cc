@@ -22,9 +22,10 @@ class PrefetchRule : public testing::Test {
                    .parts = {{Offset(first), Offset(last), State::kAvailable, tries}}});
   }
   // The ranges with their tries, and "|" if no prefetched job may follow.
-  std::string would_take(std::int64_t slots, std::int64_t prefetch) {
+  std::string would_take(std::int64_t slots, std::int64_t prefetch, Offset with_few_tries = kOffsetMax) {
     Acquisition acquisition(world.leader.live(), "g", {"m", 1000}, world.settings, slots, world.log_start,
                             {.prefetch = prefetch});
+    acquisition.end_prefetch_at(with_few_tries);
     while (const auto at = acquisition.next(world.end)) acquisition.take(Offset(at->value / 10 * 10 + 9));
     std::string text;
     for (const Part& part : acquisition.acquired())
@@ -49,6 +50,15 @@ TEST_F(PrefetchRule, StopsAtARetryAndNeverPassesIt) {
   EXPECT_EQ(would_take(6, 2), "0-3:1 4-5:2 6-7:1 ");
   set_tried(0, 0, 1);
   EXPECT_EQ(would_take(0, 20), "|");
+}
+
+TEST_F(PrefetchRule, StopsAtAJobWithFewOwnTriesAndNeverPassesIt) {
+  EXPECT_EQ(would_take(1, 20, Offset(4)), "0-3:1 |");
+  EXPECT_EQ(would_take(6, 20, Offset(4)), "0-5:1 |");
+  EXPECT_EQ(would_take(1, 3, Offset(4)), "0-3:1 ");
+  EXPECT_EQ(would_take(0, 20, Offset(0)), "|");
+  set_tried(2, 5, 0);  // they were given back
+  EXPECT_EQ(would_take(0, 20, Offset(4)), "0-3:1 |");
 }
 
 TEST_F(PrefetchRule, AddsNothingToASuspectOrBehindOne) {

@@ -3,7 +3,7 @@ import math
 from collections import deque
 from typing import override
 
-from .handlers import PREFETCH_TRIES_MIN, Handlers
+from .handlers import Handlers
 from .lease import Lease
 from .routes import Reply
 
@@ -13,7 +13,6 @@ HOLD_SECONDS_MAX = 0.1  # a broker answers a pause, a purge or a cancellation on
 JOBS_PER_SLOT_MAX = 64
 JOBS_MAX = 512
 PAUSE_ROUNDS = 3
-FEW_TRIES_SECONDS = 600  # the room stays closed after a job with few own tries, since more of its kind may follow
 
 
 class Prefetch:
@@ -79,7 +78,6 @@ class AutomaticPrefetch(Prefetch):
     def __init__(self, handlers: Handlers) -> None:
         super().__init__()
         self._handlers = handlers
-        self._closed_until = -math.inf
         self._is_allowed = False  # by the rules of the queue of the last jobs
         self._quick_ends: deque[float] = deque(maxlen=JOBS_MAX)
         self._ended: set[Lease] = set()  # prefetched jobs that have run, until they are settled
@@ -114,8 +112,6 @@ class AutomaticPrefetch(Prefetch):
         for lease in reply.taken:
             if lease.is_last_try:
                 self._closers.add(lease)
-            if (limits := lease.job._limits) and limits.tries and limits.tries < PREFETCH_TRIES_MIN:
-                self._closed_until = lease.renewed_at + FEW_TRIES_SECONDS
         for lease in reply.taken[count:]:
             lease.is_prefetched = True
             lease.start_by = self._asked_at + HOLD_SECONDS_MAX
@@ -143,7 +139,7 @@ class AutomaticPrefetch(Prefetch):
     def _room(self, slots: int, now: float) -> int:
         while self._quick_ends and self._quick_ends[0] < now - WORK_SECONDS:
             self._quick_ends.popleft()
-        if not self._is_allowed or self._closers or self._handlers.has_few_tries or now < self._closed_until:
+        if not self._is_allowed or self._closers or self._handlers.has_few_tries:
             return 0
         return min(len(self._quick_ends), JOBS_PER_SLOT_MAX * slots)
 

@@ -11,7 +11,6 @@ const JOBS_PER_SLOT_MAX = 64;
 const JOBS_MAX = 512;
 const PAUSE_ROUNDS = 3;
 export const PREFETCH_TRIES_MIN = 3; // as for a queue
-const FEW_TRIES_MS = 600_000; // the room stays closed after a job with few own tries, since more of its kind may follow
 
 export interface Load {
     /** The concurrency less the leases. It is negative while jobs are held. */
@@ -54,7 +53,6 @@ class AutomaticPrefetch implements Prefetch {
     /** Last tries and given-back jobs close the room until they are settled. */
     readonly #closers = new Set<Lease>();
     #gaveBackAt = -Infinity;
-    #closedUntil = -Infinity;
 
     constructor(private readonly plan: Plan) {}
 
@@ -76,8 +74,6 @@ class AutomaticPrefetch implements Prefetch {
         if (leases.length > 0) this.#isAllowed = allowsPrefetch;
         leases.forEach((lease, place) => {
             if (lease.delivery.isLastTry) this.#closers.add(lease);
-            const tries = lease.delivery.limits?.tries ?? Infinity;
-            if (tries < PREFETCH_TRIES_MIN) this.#closedUntil = lease.renewedAt + FEW_TRIES_MS;
             if (place < count) return;
             lease.delivery.isPrefetched = true;
             lease.delivery.startBy = lease.renewedAt + HOLD_MS_MAX;
@@ -107,7 +103,7 @@ class AutomaticPrefetch implements Prefetch {
     #room(now: number): number {
         const oldest = this.#quickEnds.findIndex((endAt) => endAt >= now - WORK_MS);
         this.#quickEnds.splice(0, oldest < 0 ? Infinity : oldest);
-        if (!this.#isAllowed || this.#closers.size > 0 || this.plan.hasFewTries || now < this.#closedUntil) return 0;
+        if (!this.#isAllowed || this.#closers.size > 0 || this.plan.hasFewTries) return 0;
         return Math.min(this.#quickEnds.length, roomMaxOf(this.plan));
     }
 }

@@ -222,6 +222,7 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
       if (!next || passed_bytes >= kPassedBytesMax) break;
       if (*next > last) continue;  // others have it
       if (*next < batch.base_offset()) acquisition.pass(batch.base_offset() - 1);
+      limit_prefetch(acquisition, batch, *next);
       const bool lacks_records = std::cmp_less(batch.record_count(), entry.header.offset_count) &&
                                  (entry.header.index <= host_.replica()->log_start().index ||
                                   host_.partition().copy().is_promoted());
@@ -245,6 +246,11 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
   note_lost(shard_, host_.name(), request.group, Loss::kRetention, aged);
   if (host_.queue_settings().rules) lost += acquisition.passed_old() - old_counted;
   note_lost(shard_, host_.name(), request.group, Loss::kMissing, lost);
+}
+
+void Acquirer::limit_prefetch(share::Acquisition& acquisition, const RecordBatchView& batch, Offset from) {
+  if (acquisition.may_prefetch())
+    acquisition.end_prefetch_at(shard_.batch_cutter().first_with_few_tries(host_.id(), batch, from));
 }
 
 std::size_t Acquirer::cut_batches(const share::Acquisition& acquisition, ShareAnswer& answer,
@@ -300,6 +306,7 @@ std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& r
     if (index_upkeep_.aged().is_old(batch.max_timestamp())) break;
     bytes += payload.size();
     if (bytes > request.bytes_max && !answer.batches.empty()) break;
+    limit_prefetch(acquisition, batch, *next);
     if (acquisition.take(last)) answer.batches.push_back(payload);
   }
   if (answer.batches.empty()) return std::nullopt;

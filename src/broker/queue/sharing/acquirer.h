@@ -39,6 +39,8 @@ class Acquirer : SharePart {
                                      Offset end);
   void read_batches(share::Acquisition& acquisition, const ShareRequest& request,
                     const metadata::GroupSettings& settings, ShareAnswer& answer, ShareDecision& decided);
+  // A job with fewer than three own tries must not wait in a worker. Only its record says so.
+  void limit_prefetch(share::Acquisition& acquisition, const RecordBatchView& batch, Offset from);
   // Takes the records of others out of the answer's batches. The value is about how many bytes that has looked at.
   std::size_t cut_batches(const share::Acquisition& acquisition, ShareAnswer& answer, ShareDecision& decided);
   void note_delivered(const ShareRequest& request, const metadata::GroupSettings& settings,
