@@ -59,6 +59,8 @@ class File {
   // read, which is for the next read() to find.
   virtual void cache_async(std::uint64_t at, std::size_t bytes, Buffer into, Executor& executor,
                            std::move_only_function<void(Slice)> done) = 0;
+  // Says that workers wait for the next load. The disk may otherwise begin its loads slowly, to spare the flushes.
+  virtual void hurry_loads() {}
   // Reads many bytes that nobody will read again soon, off the shard. They may bypass the system's memory. `done` is
   // as for cache_async.
   virtual void read_direct_async(std::uint64_t at, std::size_t bytes, Executor& executor,

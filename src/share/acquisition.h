@@ -44,7 +44,8 @@ struct Choice {
 // Whether the jobs of a queue may wait in a worker. A crash costs each of them a try, and they hold their place in a limit
 // while they do not run. `tries` is negative if they are unlimited.
 bool allows_prefetch(std::int32_t tries, const JobLimits& limits);
-inline constexpr std::int32_t kPrefetchTriesMin = 3;  // A lost first try then leaves one that is not the last.
+inline constexpr std::int32_t kPrefetchTriesMin =
+    3;  // A lost first try then leaves one that is not the last.
 
 class Acquisition {
  public:

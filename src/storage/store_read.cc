@@ -255,6 +255,7 @@ void Store::load(const Piece& piece, env::Task done, const std::shared_ptr<Pins>
 void StoreParts::load(const Piece& piece, env::Task done) {
   const auto file = files.get(piece.path, env::OpenMode::kRead);
   if (!file) return executor.post(std::move(done));  // the next read says why
+  if (piece.is_for_workers) (*file)->hurry_loads();
   Loaded& loaded = segments.loaded();
   const bool is_expected = loaded.expect(piece.path, piece.at, piece.payload_bytes);
   auto finished = [&loaded, weak = std::weak_ptr(alive), path = piece.path, at = piece.at, is_expected,

@@ -56,8 +56,9 @@ struct Piece {  // of a file
   std::size_t bytes = 0;
   // That it begins with, if it is the payload of a large entry that is missing.
   std::size_t payload_bytes = 0;
-  bool is_read_once = false;  // set by a reader, such as a follower, after which nobody will want the bytes
-  env::ByteRange asked{};     // kNotCached: the bytes of the read itself, without those that may be read next
+  bool is_read_once = false;    // set by a reader, such as a follower, after which nobody will want the bytes
+  bool is_for_workers = false;  // Workers of a queue wait for it.
+  env::ByteRange asked{};  // kNotCached: the bytes of the read itself, without those that may be read next
   std::uint64_t generation = 0;  // kNotCached: of the PinTable
 };
 struct Error {

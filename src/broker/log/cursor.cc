@@ -61,6 +61,7 @@ void Cursor::read(const ReadBudget& budget, Offset end, Stretch& stretch) {
   auto entries = read_entries(bytes, budget.is_only_pass);
   if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
     Loads& loads = log_.notes_.edit().loads;
+    entries.error().piece->is_for_workers = budget.is_for_workers;
     loads.missed(place, std::move(*entries.error().piece));
     loads.load_ahead(*log_.replica_, place);
     stretch.pending = place;

@@ -23,6 +23,8 @@ struct ReadBudget {
   bool whole_first = true;                                          // the first batch may exceed bytes_max
   // No other reader will follow this one, so the page cache need not keep new records for it.
   bool is_only_pass = false;
+  // Workers wait for these records. Loads then begin at full speed, and grow while they follow each other.
+  bool is_for_workers = false;
 };
 
 // The result of one step. With an error, or while it is pending, it has no batches.

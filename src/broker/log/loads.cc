@@ -5,6 +5,14 @@
 
 namespace kontiki::broker {
 
+void LoadGrowth::grow(storage::Piece& piece) {
+  storage::Piece& last = piece.payload_bytes > 0 ? last_payloads_ : last_entries_;
+  piece.bytes = std::max(piece.bytes, piece.payload_bytes);
+  if (piece.path == last.path && piece.at >= last.at && piece.at <= last.at + last.bytes + kGapBytesMax)
+    piece.bytes = std::max(piece.bytes, std::min((piece.at == last.at ? 1 : 2) * last.bytes, kBytesMax));
+  last = piece;
+}
+
 bool Loads::is_loading(const ReadPlace& place) const {
   const auto at = missing_.find(place);
   return at != missing_.end() && at->second.is_loading();
@@ -16,6 +24,7 @@ void Loads::missed(const ReadPlace& place, storage::Piece piece) {
         std::ranges::find_if(missing_, [](const auto& one) { return !one.second.is_loading(); });
     if (idle != missing_.end()) missing_.erase(idle);
   }
+  if (piece.is_for_workers) growth_.grow(piece);
   Missing& missing = missing_[place];
   missing.piece = std::move(piece);
   missing.load = nullptr;

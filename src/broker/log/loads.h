@@ -13,6 +13,21 @@
 
 namespace kontiki::broker {
 
+// A take ends at its first miss, so it gets only what one load has brought. This class doubles the loads for workers while
+// they follow each other in a file. A queue whose jobs lie far apart keeps small loads.
+class LoadGrowth {
+ public:
+  static constexpr std::size_t kBytesMax = 4u << 20;       // A take has so many bytes at most.
+  static constexpr std::size_t kGapBytesMax = 256u << 10;  // Pieces with such a gap still follow each other.
+
+  void grow(storage::Piece& piece);
+
+ private:
+  // Large payloads stand in another file than their entries.
+  storage::Piece last_entries_;
+  storage::Piece last_payloads_;
+};
+
 class Loads {
  public:
   bool is_loading(const ReadPlace& place) const;
@@ -57,6 +72,7 @@ class Loads {
   static void begin(multiraft::Replica& replica, Missing& missing);
 
   std::map<ReadPlace, Missing> missing_;
+  LoadGrowth growth_;
 };
 
 }  // namespace kontiki::broker

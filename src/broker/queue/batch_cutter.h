@@ -37,8 +37,8 @@ class BatchCutter {
     LogId partition;
     Offset base_offset;
     std::uint32_t crc = 0;
-    Slice bytes = {};                  // empty unless the batch is compressed
-    std::vector<Record> records = {};  // by offset; empty if the batch cannot be unpacked
+    Slice bytes = {};                               // empty unless the batch is compressed
+    std::vector<Record> records = {};               // by offset; empty if the batch cannot be unpacked
     std::vector<std::int32_t> with_few_tries = {};  // These offset deltas rise.
 
     std::size_t memory() const {

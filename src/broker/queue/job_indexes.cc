@@ -160,7 +160,7 @@ Offset JobIndexes::end_of(const Rules& rules) const {
 
 Stretch JobIndexes::read_log(const Rules& rules, Offset from, std::size_t bytes) {
   return Cursor(host_.partition_log(), from, isolation_of(rules.reads_committed), &wake_up_)
-      .next_sound({bytes});
+      .next_sound({.step_bytes = bytes, .is_for_workers = true});
 }
 
 JobIndexes::Read JobIndexes::read(const std::string& group, std::int64_t wanted, std::size_t bytes_max) {

@@ -2,7 +2,7 @@
 // others. While a broker flushes, a load starts with ten parts of pause for one of work, so that a consumer
 // that is a second behind delays no other client. A load that goes on without a break gets shorter pauses
 // every half second, and half of the disk's time in the end. Without flushes there are no pauses
-// (docs/design/paths.md).
+// (docs/design/paths.md). The workers of a queue cause flushes themselves, so their loads get that half at once.
 //
 // rest_us() and worked() belong to the thread that loads; the others may be called from any. Times are
 // microseconds of a clock that never goes back.
@@ -22,6 +22,7 @@ class LoadPacer {
   static constexpr std::int64_t kRestMaxUs = 20'000;
 
   void flushes(std::int64_t now_us) { flush_us_.store(now_us, std::memory_order_relaxed); }
+  void hurries(std::int64_t now_us) { hurry_us_.store(now_us, std::memory_order_relaxed); }
   void end() { is_over_ = true; }  // nobody rests any more
 
   bool is_flushing(std::int64_t now_us) const;
@@ -32,6 +33,7 @@ class LoadPacer {
 
  private:
   std::atomic<std::int64_t> flush_us_ = -kFlushIsRecentUs;  // when one was asked for or over, last
+  std::atomic<std::int64_t> hurry_us_ = -kPauseUs;          // Workers have last asked for a load then.
   std::atomic<bool> is_over_ = false;
   std::int64_t first_us_ = 0;  // the first of the requests that follow each other
   std::int64_t rest_until_us_ = -kPauseUs;

@@ -208,6 +208,8 @@ class PosixFile : public env::File {
     });
   }
 
+  void hurry_loads() override { pacer_.hurries(PosixClock().monotonic_us()); }
+
   void read_direct_async(std::uint64_t at, std::size_t bytes, env::Executor& executor,
                          std::move_only_function<void(Slice)> done) override {
     load_async(executor, std::move(done), [file = file_, at, bytes, &pacer = pacer_] {

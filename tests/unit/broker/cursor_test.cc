@@ -77,6 +77,25 @@ class CursorTest : public ShareGroupsTest {
   sim::SimDisk::Counters cold_since;
 };
 
+TEST(LoadGrowth, DoublesLoadsThatFollowEachOtherAndBeginsAnewAfterAGap) {
+  LoadGrowth growth;
+  const auto load_at = [&growth](const char* path, std::uint64_t at, std::size_t payload_bytes = 300'000) {
+    storage::Piece piece{.path = path, .at = at, .bytes = 250'000, .payload_bytes = payload_bytes};
+    growth.grow(piece);
+    return piece.bytes;
+  };
+  std::vector<std::size_t> sizes;
+  std::uint64_t at = 0;
+  for (; sizes.size() < 6; at += sizes.back()) {
+    sizes.push_back(load_at("payloads", at));
+    EXPECT_EQ(load_at("payloads", at), sizes.back()) << "the same miss again";
+    EXPECT_EQ(load_at("entries", at * 10, 0), 250'000U);
+  }
+  EXPECT_THAT(sizes, ElementsAre(300'000, 600'000, 1'200'000, 2'400'000, LoadGrowth::kBytesMax,
+                                 LoadGrowth::kBytesMax));
+  EXPECT_EQ(load_at("payloads", at + LoadGrowth::kGapBytesMax + 1), 300'000U);
+}
+
 TEST_F(CursorTest, ReturnsBatchesWithinItsBudgetAndThenTheEnd) {
   for (int i = 0; i < 3; ++i) produce(2);
   const std::size_t one = cursor_at(0).next({1}).bytes;

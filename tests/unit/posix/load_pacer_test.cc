@@ -49,6 +49,13 @@ TEST_F(LoadPacerTest, LoadsThatGoOnGetFasterUntilHalfOfTheTimeIsTheirs) {
   EXPECT_EQ(load(), kWorkUs);
 }
 
+TEST_F(LoadPacerTest, TheLoadsOfWorkersGetHalfOfTheTimeAtOnce) {
+  pacer.hurries(now_us);
+  EXPECT_EQ(load(), kWorkUs);
+  now_us += LoadPacer::kPauseUs;
+  EXPECT_EQ(load(), 10 * kWorkUs);
+}
+
 TEST_F(LoadPacerTest, AfterAPauseItBeginsAnew) {
   load_until(now_us + 10 * LoadPacer::kFasterEachUs);
   now_us += LoadPacer::kPauseUs - 1;

@@ -144,8 +144,8 @@ std::size_t RecordMover::take_read_ahead(Move& move) {
 }
 
 std::optional<Stretch> RecordMover::read_log(Offset from, std::size_t bytes) {
-  Stretch read =
-      Cursor(host_.partition_log(), from, Isolation::kReadUncommitted, &wake_up_).next_sound({bytes});
+  Stretch read = Cursor(host_.partition_log(), from, Isolation::kReadUncommitted, &wake_up_)
+                     .next_sound({.step_bytes = bytes, .is_for_workers = true});
   if (read.pending) return std::nullopt;
   if (read.error != kafka::ErrorCode::kNone) {
     failed("the log cannot be read");

@@ -208,7 +208,8 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
     const std::size_t step = std::clamp(left * kReadBytesPerRecord, kReadBytesMin, kReadBytesMax);
     const ReadBudget budget{.step_bytes = step,
                             .bytes_max = request.bytes_max - std::min(request.bytes_max, decided.bytes),
-                            .whole_first = request.is_first && answer.batches.empty()};
+                            .whole_first = request.is_first && answer.batches.empty(),
+                            .is_for_workers = true};
     Stretch read = Cursor(records, *at, isolation).next(budget);
     if (read.pending) decided.pending = read.pending;
     decided.is_damaged |= read.error == kafka::ErrorCode::kKafkaStorageError;
