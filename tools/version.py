@@ -13,6 +13,7 @@ NUMBER = r"\d+\.\d+\.\d+"
 COPIES = {
     "clients/python/kontiki/_version.py": r'^__version__ = "',
     "clients/typescript/src/version.ts": r'VERSION = "',
+    "clients/go/kontiki/doc.go": r'^const Version = "',
     "package.json": r'^  "version": "',
     "clients/typescript/package.json": r'^  "version": "',
     "clients/typescript/package-lock.json": r'"name": "kontiki",\s+"version": "',

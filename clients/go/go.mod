@@ -1,0 +1,3 @@
+module kontiki.invalid/kontiki.git/clients/go
+
+go 1.27
