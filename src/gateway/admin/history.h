@@ -4,7 +4,7 @@
 //
 //   {"since_ms":N}  ->  {"version", "disk_total_bytes", "disk_free_bytes", "samples":[...]}
 //   {"group":NAME}  ->  {"lags":[...]}
-//   {"queue":NAME, "span":NAME}  ->  {"jobs":[...], "periods":[...], "total", "is_new"}
+//   {"queue":NAME, "span":NAME}  ->  {"jobs":[...], "periods":[...], "total"}
 //
 // Bounded: an hour of samples, of at most metrics.groups.max groups each.
 #pragma once

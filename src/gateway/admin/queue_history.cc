@@ -31,8 +31,6 @@ json::object job_figures_json(const broker::JobFigures& figures) {
 // The sum of the brokers' reports.
 class QueueReports {
  public:
-  explicit QueueReports(std::int32_t partitions) : partitions_(partitions) {}
-
   // False if the report lacks a part.
   bool add(const json::value& report) {
     std::string error;
@@ -41,8 +39,9 @@ class QueueReports {
       const JsonFields sample(one, error);
       auto& sum = samples_[sample.number("time_ms", 0, INT64_MAX)];
       for (const char* name : QueueSample::kCounts) sum[name] += sample.number(name, 0, INT64_MAX >> 16);
-      sum["all_partitions"] =
-          sample.has("all_partitions") ? sample.number("all_partitions", 1, INT32_MAX) : partitions_;
+      // The sample with which a queue begins has no partitions.
+      std::int64_t& all_partitions = sum["all_partitions"];
+      if (sample.has("all_partitions")) all_partitions = sample.number("all_partitions", 1, INT32_MAX);
     }
     for (const json::value& one : fields.array("periods")) {
       const JsonFields period(one, error);
@@ -50,18 +49,9 @@ class QueueReports {
       if (!decoded) return false;
       periods_[period.number("start_ms", 0, INT64_MAX)].add(decoded->figures);
     }
-    is_new_ = is_new_.value_or(true) && fields.flag("is_new");
     const auto total = decode(fields.text("total"));
     if (total) total_.add(total->figures);
     return total && error.empty();
-  }
-
-  // No broker has a sample before the end of a queue's first minute. It had no job when its period began.
-  void begin_if_new(std::int64_t start_ms) {
-    if (!is_new_.value_or(false) || !samples_.empty()) return;
-    auto& sum = samples_[start_ms];
-    for (const char* name : QueueSample::kCounts) sum[name] = 0;
-    sum["all_partitions"] = 0;
   }
 
   bool has_names() const { return !total_.names.empty(); }
@@ -111,11 +101,9 @@ class QueueReports {
     return QueuePeriod::decode(sasl::from_base64(base64).value_or(""));
   }
 
-  const std::int32_t partitions_;
   std::map<std::int64_t, std::map<std::string, std::int64_t>> samples_;  // by time and count
   std::map<std::int64_t, broker::JobFigures> periods_;                   // by their start
   broker::JobFigures total_;
-  std::optional<bool> is_new_;  // by all reports
 };
 
 // A name is a part of a job's value, so it needs the right to list jobs.
@@ -146,7 +134,7 @@ Task<Answer> show_queue_history(Call& call, History& history) {
     else if (!broker.is_gone)
       is_complete = false;
   }
-  QueueReports reports(queues[0].partitions);
+  QueueReports reports;
   for (const auto& one : asked) {
     auto report = co_await one;
     is_complete &= report && reports.add(json::value(std::move(*report)));
@@ -154,7 +142,6 @@ Task<Answer> show_queue_history(Call& call, History& history) {
   bool shows_names = true;
   if (reports.has_names()) shows_names = co_await may_see_job_names(call, queues[0]);
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
-  reports.begin_if_new(now_ms - now_ms % span->period_ms);
   json::object shown{{"samples", reports.samples(now[0].dead >= 0)},
                      {"start_ms", span->start_ms(now_ms)},
                      {"end_ms", now_ms},

@@ -91,10 +91,10 @@ void QueuePeriods::add(const TopicId& queue, std::int64_t time_ms, const QueuePe
 }
 
 // A sample belongs to the period that it ends.
-void QueuePeriods::begin(const TopicId& queue, std::int64_t time_ms, QueueSample led) {
+void QueuePeriods::begin(const TopicId& queue, std::int64_t time_ms) {
   for (const HistorySpan& span : kHistorySpans) {
-    led.time_ms = time_ms - time_ms % span.period_ms;
-    if (led.time_ms > 0) add_to(span, queue, led.time_ms - 1, {.sample = led});
+    const std::int64_t start_ms = time_ms - time_ms % span.period_ms;
+    if (start_ms > 0) add_to(span, queue, start_ms - 1, {.sample = QueueSample{.time_ms = start_ms}});
   }
 }
 

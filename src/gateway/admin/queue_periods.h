@@ -58,8 +58,8 @@ class QueuePeriods {
 
   void add(const TopicId& queue, std::int64_t time_ms, const QueuePeriod& more);
   // The queue is new at `time_ms`. Each span gets a sample without jobs at the start of that period, so that the first
-  // period shows its adds. `led` has only the numbers of partitions.
-  void begin(const TopicId& queue, std::int64_t time_ms, QueueSample led);
+  // period shows its adds.
+  void begin(const TopicId& queue, std::int64_t time_ms);
   // Calls `take` with each period that has data, and with its start. The oldest comes first.
   void visit(const TopicId& queue, const HistorySpan& span, std::int64_t now_ms,
              const std::function<void(std::int64_t, QueuePeriod)>& take) const;

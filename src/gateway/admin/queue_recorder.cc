@@ -87,7 +87,8 @@ env::DiskResult<void> write_periods(env::Disk& disk, const std::string& folder,
 }
 
 json::object queue_sample_json(const QueueSample& sample) {
-  json::object shown{{"time_ms", sample.time_ms}, {"all_partitions", sample.all_partitions}};
+  json::object shown{{"time_ms", sample.time_ms}};
+  if (sample.all_partitions > 0) shown["all_partitions"] = sample.all_partitions;
   for (std::size_t i = 0; i < sample.counts.size(); ++i)
     shown[QueueSample::kCounts.at(i)] = sample.counts.at(i);
   return shown;
@@ -110,14 +111,20 @@ void QueueRecorder::open(env::Disk& disk, const std::string& data_dir) {
         "Some files in {} cannot be read, so the charts of queues have gaps. No job is affected.", folder_);
 }
 
-Task<> QueueRecorder::note_queues() {
+void QueueRecorder::begin_if_new(const TopicId& queue, std::int64_t time_ms) {
+  if (known_ && known_->insert(queue).second) periods_.begin(queue, time_ms);
+}
+
+Task<> QueueRecorder::note_queues(std::int64_t time_ms) {
   QueueIds ids = co_await ask_for_queue_ids(services_.broker);
-  if (ids) known_ = std::move(ids);
+  if (!ids) co_return;
+  for (const TopicId& id : *ids) begin_if_new(id, time_ms);
+  known_ = std::move(ids);
 }
 
 Task<> QueueRecorder::note_first_queues() {
   while (true) {
-    co_await note_queues();
+    co_await note_queues(services_.loop.clock.wall_ms());
     if (known_) co_return;
     co_await services_.loop.pause(kAwaitReadyUs);
   }
@@ -148,12 +155,10 @@ Task<> QueueRecorder::end_minute(std::int64_t end_ms,
                              now.all_partitions,
                              {now.partitions, now.ready, now.locked, now.waiting, now.dead, now.written,
                               now.succeeded, now.failed}};
-    if (!now.id || sample.counts == QueueSample().counts) continue;
-    if (is_new(*now.id))
-      periods_.begin(*now.id, end_ms - 1, {.all_partitions = now.all_partitions, .counts = {now.partitions}});
-    periods_.add(*now.id, end_ms - 1, {.sample = sample});
+    if (now.id && sample.counts != QueueSample().counts)
+      periods_.add(*now.id, end_ms - 1, {.sample = sample});
   }
-  co_await note_queues();
+  co_await note_queues(end_ms - 1);
   periods_.expire(end_ms - 1);
   if (!is_saving_) saving_ = save();
 }
@@ -203,6 +208,7 @@ Task<json::object> QueueRecorder::report(std::string queue, const HistorySpan& s
   const std::int64_t now_ms = services_.loop.clock.wall_ms();
   const Task<TopicId> collecting = collect(std::move(queue), now_ms);
   const TopicId id = co_await collecting;
+  if (id != TopicId()) begin_if_new(id, now_ms);
   json::array samples, periods;
   QueuePeriod total;
   periods_.visit(id, span, now_ms, [&](std::int64_t start_ms, QueuePeriod period) {
@@ -217,7 +223,6 @@ Task<json::object> QueueRecorder::report(std::string queue, const HistorySpan& s
   total.figures.keep_busiest_names(broker::QueueTally::kNamesMax);
   json::object answer;
   answer["jobs"] = std::move(samples);
-  answer["is_new"] = is_new(id);
   answer["periods"] = std::move(periods);
   answer["total"] = sasl::to_base64(total.encode());
   co_return answer;

@@ -35,14 +35,14 @@ class QueueRecorder {
   Task<TopicId> collect(std::optional<std::string> queue, std::int64_t time_ms);
   Task<> add_fresh(std::optional<std::string> queue, std::int64_t time_ms, Setter<TopicId> done);
   Task<> save();
-  Task<> note_queues();
-  bool is_new(const TopicId& queue) const { return known_ && !known_->contains(queue); }
+  Task<> note_queues(std::int64_t time_ms);
+  void begin_if_new(const TopicId& queue, std::int64_t time_ms);
 
   Services& services_;
   env::Disk* disk_ = nullptr;  // null until open()
   std::string folder_;
   QueuePeriods periods_;
-  // The queues at the end of the last minute, or at the broker's start. None: it was not ready yet.
+  // The queues that have begun, or existed at the broker's start. None: it was not ready yet.
   std::optional<std::set<TopicId>> known_;
   bool is_saving_ = false;
   bool has_failed_ = false;       // the last save
