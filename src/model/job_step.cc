@@ -18,8 +18,10 @@ struct JobStepFields {
 
   static void fields(auto& io, Is<JobStep> auto& self) {
     io(self.kind, self.state, self.has_failed, self.at_ms, self.ends_ms, self.name, self.value);
-    io.require(self.kind <= StepKind::kLost && self.state <= StepState::kTimedOut);
-    io.require(is_wait(self.kind) || self.state == StepState::kDone);
+    if (self.kind == StepKind::kCall) io(self.digest, self.contents);
+    io.require(self.kind <= StepKind::kLost && self.state <= StepState::kFailed);
+    io.require(self.state == StepState::kFailed ? self.kind == StepKind::kValue
+                                                : is_wait(self.kind) || self.state == StepState::kDone);
     io.require(is_time(self.at_ms) && is_time(self.ends_ms));
   }
 };
@@ -76,8 +78,11 @@ JobSteps steps_after_redrive(JobSteps of_letter) {
   });
   // A call keeps the ends of its children, so that only the failed ones run again.
   for (JobStep& step : of_letter)
-    if (step.kind == StepKind::kCall && (step.has_failed || step.is_open()))
-      step = {StepKind::kCall, StepState::kOpen, std::move(step.name), std::move(step.value), step.at_ms};
+    if (step.kind == StepKind::kCall && (step.has_failed || step.is_open())) {
+      step.state = StepState::kOpen;
+      step.ends_ms = 0;
+      step.has_failed = false;
+    }
   return of_letter;
 }
 

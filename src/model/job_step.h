@@ -17,6 +17,7 @@ namespace kontiki {
 
 inline constexpr std::size_t kStepNameBytesMax = 256;
 inline constexpr std::size_t kStepValueBytesMax = 256u << 10;
+inline constexpr std::size_t kCallDigestBytesMax = 64;
 // These two count all steps of one job. The bytes are those of the values.
 inline constexpr std::size_t kJobStepsMax = 1000;
 inline constexpr std::size_t kJobStepBytesMax = 1u << 20;
@@ -36,7 +37,8 @@ constexpr bool is_steps_header(std::string_view name) {
 
 // Never renumber these two. A step of the kind kLost stands for one that no broker has any more.
 enum class StepKind : std::uint8_t { kValue = 0, kCursor = 1, kSleep = 2, kSignal = 3, kCall = 4, kLost = 5 };
-enum class StepState : std::uint8_t { kDone = 0, kOpen = 1, kTimedOut = 2 };
+// Only a step of the kind kValue can be kFailed. Its value is then the error that the handler has caught.
+enum class StepState : std::uint8_t { kDone = 0, kOpen = 1, kTimedOut = 2, kFailed = 3 };
 
 // A job can wait for a step of these kinds. Only they can be open or timed out.
 constexpr bool is_wait(StepKind kind) {
@@ -63,11 +65,20 @@ struct JobStep {
   std::int64_t at_ms = 0;
   // The wait ends at this time at the latest, or was to end then. 0: it has no end.
   std::int64_t ends_ms = 0;
-  // The verdict that made the job a dead letter has named this step, so a redrive repeats it.
+  // A verdict has named this step. So a redrive repeats the wait or the call, and the next try forgets the error.
   bool has_failed = false;
+  // Only a call has these two, from its first request: the worker's own hash of the children, and their encoded CallContents.
+  std::string digest = {};
+  Slice contents = {};
 
   StepKey key() const { return key_of_step(kind, name); }
   bool is_open() const { return state == StepState::kOpen; }
+  // No worker gets this step, and the next save replaces it.
+  bool is_forgotten() const { return state == StepState::kFailed && has_failed; }
+  // Whether this is an open sleep or wait for a signal whose time is over. Only its children end a call.
+  bool is_over_at(std::int64_t due_ms) const {
+    return is_open() && kind != StepKind::kCall && ends_ms != 0 && ends_ms <= due_ms;
+  }
   friend bool operator==(const JobStep&, const JobStep&) = default;
 };
 using JobSteps = std::vector<JobStep>;

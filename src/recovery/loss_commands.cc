@@ -1,5 +1,7 @@
 #include "recovery/loss_commands.h"
 
+#include "recovery/doubtful_steps.h"
+
 #include <algorithm>
 #include <cstddef>
 #include <utility>
@@ -48,6 +50,7 @@ std::vector<partition::Command> loss_commands(const PartitionCopy& copy, const F
   }
   if (!cancel.records.empty()) commands.emplace_back(std::move(cancel));
   if (!noted.gaps.is_empty()) commands.emplace_back(std::move(noted));
+  commands.append_range(mark_doubtful_steps(copy, forced));
   return commands;
 }
 

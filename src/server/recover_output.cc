@@ -166,7 +166,7 @@ std::string user_losses_as_text(const Plan& plan) {
     text += "  perhaps changes of topics, users, rules and settings\n";
   if (may_lose_any(plan, recovery::LogKind::kPartition))
     text +=
-        "  perhaps deletions and acknowledgements, so deleted messages and finished jobs may return. Jobs may repeat their newest steps, or miss a signal\n";
+        "  perhaps deletions and acknowledgements, so deleted messages and finished jobs may return. Jobs that may have lost steps become dead letters\n";
   if (may_lose_any(plan, recovery::LogKind::kGroups))
     text += "  perhaps offsets that groups have committed\n";
   if (may_lose_any(plan, recovery::LogKind::kTransactions))

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "broker/queue/moves/moved_batch.h"
+#include "broker/queue/steps/attached_steps.h"
 #include "broker/queue/steps/shown_waits.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -240,9 +241,9 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
                  if (error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty())
                    answer.suspects = share::suspects_among(
                        answer.acquired, share::lost_by_notes(noted->partition().job_notes()), answer.tries);
-                 if (error == ErrorCode::kNone && noted != nullptr)
-                   mark_taken_jobs(noted->partition(), answer);
-                 done(error, std::move(answer));
+                 if (error != ErrorCode::kNone || noted == nullptr) return done(error, std::move(answer));
+                 mark_taken_jobs(noted->partition(), answer);
+                 answer_with_steps(*noted, std::move(answer), std::move(done));
                });
 }
 

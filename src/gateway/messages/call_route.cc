@@ -1,6 +1,7 @@
 // POST /queues/{queue}/call: the worker that holds a job calls children. The gateway saves the call, adds the children
 // that have no end yet, and answers with the step. All of that happens as the worker's user, and can be repeated.
 // See docs/design/steps.md.
+#include "gateway/messages/child_hasher.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_to_add.h"
 #include "gateway/messages/screening.h"
@@ -25,7 +26,8 @@
 namespace kontiki::gateway {
 namespace {
 
-constexpr auto kCallFields = std::to_array<std::string_view>({"receipt", "name", "timeout", "children"});
+constexpr auto kCallFields =
+    std::to_array<std::string_view>({"receipt", "name", "timeout", "digest", "children"});
 constexpr auto kChildFields = std::to_array<std::string_view>(
     {"queue", "value", "key", "id", "delay", "token", "priority", "headers", "ttl", "keeps_place"});
 // So many children without a key go to one partition, and the next ones to another. A small call is then one batch.
@@ -53,6 +55,7 @@ class ChildCall {
     const JobSteps steps = co_await kafka_client::steps_in_answer(saved.steps);
     json::array shown = co_await kafka_client::steps_json_for_worker(steps);
     if (shown.size() != 1) co_await refuse(Code::kKafka, "The broker's answer lacks the call.");
+    if (!saved.indexes.empty()) co_await follow_saved_order(saved.indexes, shown.front().as_object());
 
     const Task<> packing = call_.work_on_body(body_.size(), [&] { return pack(saved.unfinished); });
     co_await packing;
@@ -86,6 +89,7 @@ class ChildCall {
     const JsonFields fields = only_fields(parsed_.emplace(std::move(*parsed)), kCallFields, error);
     request_.name = fields.text("name");
     request_.wait_ms = wait_time_in(fields, "timeout").value_or(-1);
+    if (fields.has("digest")) request_.digest = fields.text("digest");
     fields.text("receipt");
     const json::array& children = fields.array("children");
     if (!error.empty()) return check_body(error);
@@ -98,6 +102,7 @@ class ChildCall {
           fmt::format("The call has {} children, and a job may have {}. Let children call the others.",
                       children.size(), kCallChildrenMax));
     children_.reserve(children.size());
+    ChildHasher hasher(now_ms_);
     for (const json::value& entry : children) {
       const JsonFields child = only_fields(entry, kChildFields, error);
       const std::string_view queue = child.text("queue");
@@ -106,8 +111,10 @@ class ChildCall {
       if (!error.empty()) return check_body(fmt::format("in child {}, {}", children_.size(), error));
       Target& target = targets_[std::string(queue)];
       target.has_keys |= job.key.has_value();
+      hasher.add(queue, job);
       children_.push_back({std::move(job), &target});
     }
+    request_.contents = encode_call_contents(hasher.finish());
     return kafka_client::check_step_name(request_.name);
   }
 
@@ -152,6 +159,23 @@ class ChildCall {
       request_.children.push_back({place->second});
       if (job.key && target.queue.settings->queue.rules->is_ordered)
         request_.children.back().key = Slice::copy_of(*job.key);
+    }
+    return {};
+  }
+
+  // The broker numbers the children as the first request did, and the worker gets their ends in its own order.
+  Outcome<> follow_saved_order(const std::vector<std::int32_t>& indexes, json::object& step) {
+    json::array* ends = step.contains("children") ? step["children"].if_array() : nullptr;
+    const auto is_known = [this](std::int32_t index) { return index >= 0 && index < std::ssize(children_); };
+    if (indexes.size() != children_.size() || !std::ranges::all_of(indexes, is_known) ||
+        (ends != nullptr && ends->size() != indexes.size()))
+      return refuse(Code::kKafka, "The broker's answer names an unknown child.");
+    std::vector<Child> given = std::exchange(children_, {});
+    json::array saved_ends = ends == nullptr ? json::array() : *ends;
+    for (std::size_t number = 0; number < indexes.size(); ++number) {
+      const auto index = static_cast<std::size_t>(indexes[number]);
+      children_.push_back(std::move(given[index]));
+      if (ends != nullptr) (*ends)[index] = std::move(saved_ends[number]);
     }
     return {};
   }

@@ -17,7 +17,8 @@ using kafka_client::Delivery;
 
 constexpr std::size_t kStepsAnswerBytes = 4u << 20;
 constexpr auto kReadFields = std::to_array<std::string_view>({"receipt", "action"});
-constexpr auto kSaveFields = std::to_array<std::string_view>({"receipt", "action", "name", "value"});
+constexpr auto kSaveFields =
+    std::to_array<std::string_view>({"receipt", "action", "name", "value", "is_error"});
 constexpr auto kCursorFields = std::to_array<std::string_view>({"receipt", "action", "value"});
 constexpr auto kWaitFields = std::to_array<std::string_view>({"receipt", "action", "for"});
 constexpr auto kAwaitedFields = std::to_array<std::string_view>({"kind", "name", "time"});
@@ -40,12 +41,15 @@ Task<Answer> save_one_step(Call& call, const Delivery& delivery, const json::val
   std::string error;
   const JsonFields fields = only_fields(body, kSaveFields, error);
   const std::string_view name = fields.text("name"), value = fields.text("value");
+  const bool is_error = fields.flag("is_error");
   co_await check_body(error);
-  const std::optional<Slice> stored = co_await kafka_client::save_step(*call.client, delivery, name, value);
+  const std::optional<JobStep> stored =
+      co_await kafka_client::save_step(*call.client, delivery, name, value, is_error);
   if (!stored) co_return Answer::of_text(std::string(R"({"is_repeat":false})"));
   json::object shown;
   shown["is_repeat"] = true;
-  kafka_client::set_bytes_field(shown, "value", stored->text());
+  kafka_client::set_bytes_field(shown, "value", stored->value.text());
+  if (stored->state == StepState::kFailed) shown["is_error"] = true;
   co_return Answer(json::value(std::move(shown)));
 }
 
@@ -78,7 +82,7 @@ Task<Answer> let_job_wait(Call& call, const Delivery& delivery, const json::valu
 }
 
 Task<Answer> serve_steps(Call& call) {
-  const json::value body = co_await call.json_body_with_value("receipt action name value for");
+  const json::value body = co_await call.json_body_with_value("receipt action name value is_error for");
   std::string error;
   const JsonFields fields(body, error);
   const std::string_view action = fields.text("action");
@@ -108,6 +112,10 @@ std::optional<std::int64_t> wait_time_in(const JsonFields& fields, std::string_v
 Task<> AttachedSteps::read(Client& client, const std::vector<kafka_client::Job>& jobs) {
   std::vector<std::pair<const kafka_client::Receipt*, Task<JobSteps>>> reads;
   for (const kafka_client::Job& job : jobs) {
+    if (!job.steps.empty()) {
+      if (const auto steps = decode_steps(job.steps.bytes())) keep(job.receipt, *steps);
+      continue;
+    }
     if (!job.has_steps || jobs_left_ == 0) continue;
     --jobs_left_;
     reads.emplace_back(&job.receipt,
@@ -115,13 +123,16 @@ Task<> AttachedSteps::read(Client& client, const std::vector<kafka_client::Job>&
   }
   for (const auto& one : reads) {
     const Outcome<JobSteps> steps = co_await attempt(one.second);
-    if (!steps) continue;
-    auto all = kafka_client::steps_json_for_worker(*steps);
-    std::string text = all ? json_text(json::value(std::move(*all))) : std::string();
-    if (text.empty() || text.size() > bytes_left_) continue;
-    bytes_left_ -= text.size();
-    texts_[{one.first->partition, one.first->offset}] = std::move(text);
+    if (steps) keep(*one.first, *steps);
   }
+}
+
+void AttachedSteps::keep(const kafka_client::Receipt& job, const JobSteps& steps) {
+  auto all = kafka_client::steps_json_for_worker(steps);
+  std::string text = all ? json_text(json::value(std::move(*all))) : std::string();
+  if (text.empty() || text.size() > bytes_left_) return;
+  bytes_left_ -= text.size();
+  texts_[{job.partition, job.offset}] = std::move(text);
 }
 
 void AttachedSteps::attach(const kafka_client::Job& job, std::string& text) {

@@ -27,7 +27,10 @@ class AttachedSteps {
   void attach(const kafka_client::Job& job, std::string& text);
 
  private:
-  std::size_t jobs_left_ = 8;  // each takes a connection
+  void keep(const kafka_client::Receipt& job, const JobSteps& steps);
+
+  // So many further jobs get a request for steps that the take has not brought. Each takes a connection.
+  std::size_t jobs_left_ = 8;
   std::size_t bytes_left_ = 1u << 20;
   std::map<std::pair<std::int32_t, std::int64_t>, std::string> texts_;  // by partition and offset
 };

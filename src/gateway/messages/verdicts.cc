@@ -97,8 +97,9 @@ void read_failed_step(const json::value& given, Verdict& verdict, std::string& e
   const JsonFields step(given, error);
   const auto kind = kafka_client::step_kind_named(step.text("kind"));
   const std::string name(step.text("name"));
-  if ((kind != StepKind::kSignal && kind != StepKind::kCall) || !kafka_client::check_step_name(name))
-    error = R"("failed_step" must have the "kind" signal or call, and the "name" of that step)";
+  if ((kind != StepKind::kValue && kind != StepKind::kSignal && kind != StepKind::kCall) ||
+      !kafka_client::check_step_name(name))
+    error = R"("failed_step" must have the "kind" step, signal or call, and the "name" of that step)";
   verdict.failed_steps.push_back({static_cast<std::int8_t>(kind.value_or(StepKind::kValue)), name});
 }
 

@@ -55,6 +55,9 @@ struct CallChildrenRequest {
   std::int64_t wait_ms = -1;
   std::vector<Place> places = {};
   std::vector<Child> children = {};
+  // These two are as in a JobStep. Without `contents`, the children of a repeated request go by their positions.
+  std::string digest = {};
+  Slice contents = {};
   std::int32_t timeout_ms = 4000;
 
   friend bool operator==(const CallChildrenRequest&, const CallChildrenRequest&) = default;
@@ -69,6 +72,8 @@ struct CallChildrenRequest {
     v("wait_ms", wait_ms);
     v("places", places);
     v("children", children);
+    v("digest", digest);
+    v("contents", contents);
     v("timeout_ms", timeout_ms);
   }
 };
@@ -91,13 +96,17 @@ struct CallChildrenResponse {
   };
 
   // The errors are those of SaveSteps. INVALID_REQUEST also stands for the depth, and for keys that could deadlock.
-  // DUPLICATE_RESOURCE also means that the saved call has other queues or another count.
+  // DUPLICATE_RESOURCE also means that the saved call has other children.
   ErrorCode error_code = ErrorCode::kNone;
   std::string error_message = {};
   // This is the call's step, by encode_steps(). An open one has no value here.
   Slice steps = {};
   // These children have no end yet. A queue drops those that it has already.
+  // The list is empty if the partition has no room for the call. The job then waits for a while, and asks again.
   std::vector<Child> unfinished = {};
+  // The numbers of the children are those of the first request. This list has the index in this request for each number.
+  // It is empty if both are the same.
+  std::vector<std::int32_t> indexes = {};
 
   friend bool operator==(const CallChildrenResponse&, const CallChildrenResponse&) = default;
   template <class V>
@@ -106,6 +115,7 @@ struct CallChildrenResponse {
     v("error_message", error_message);
     v("steps", steps);
     v("unfinished", unfinished);
+    v("indexes", indexes);
   }
 };
 

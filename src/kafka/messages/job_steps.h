@@ -29,6 +29,8 @@ struct SaveStepsRequest {
     Slice value = {};
     // A new wait ends after so long. -1: it has no end, which a sleep must have.
     std::int64_t wait_ms = -1;
+    // The value is an error that the handler has caught.
+    bool is_error = false;
 
     friend bool operator==(const Step&, const Step&) = default;
     template <class V>
@@ -37,6 +39,7 @@ struct SaveStepsRequest {
       v("name", name);
       v("value", value);
       v("wait_ms", wait_ms);
+      v("is_error", is_error);
     }
   };
 
@@ -105,7 +108,7 @@ struct ListStepsRequest {
 struct ListStepsResponse {
   ErrorCode error_code = ErrorCode::kNone;
   std::string error_message = {};
-  // They come in the order of their first saving. A finished job has none.
+  // The ended ones come in the order of their ends. A finished job has none.
   Slice steps = {};
   // So many further steps are lost with their entries.
   std::int32_t lost = 0;

@@ -12,6 +12,7 @@
 // UNSUPPORTED_VERSION: the request has a taker, and this broker is below feature level 13.
 #pragma once
 
+#include "base/slice.h"
 #include "base/uuid.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
@@ -77,6 +78,18 @@ struct TakeJobsRequest {
 };
 
 struct TakeJobsResponse {
+  struct StepsOfJob {
+    std::int64_t offset = 0;
+    // These are the bytes of encode_steps(), as SaveSteps would give them.
+    Slice steps = {};
+
+    friend bool operator==(const StepsOfJob&, const StepsOfJob&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("offset", offset);
+      v("steps", steps);
+    }
+  };
   struct Partition {
     std::int32_t partition_index = 0;
     ErrorCode error_code = ErrorCode::kNone;
@@ -88,6 +101,8 @@ struct TakeJobsResponse {
     std::vector<std::int64_t> suspects = {};
     // These jobs have steps, which SaveSteps reads. The offsets rise.
     std::vector<std::int64_t> with_steps = {};
+    // These are the steps of some of those jobs. The offsets rise.
+    std::vector<StepsOfJob> steps = {};
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -99,6 +114,7 @@ struct TakeJobsResponse {
       v.tagged("tells_suspects", tells_suspects, 0, since(0));
       v.tagged("suspects", suspects, 1, since(0));
       v.tagged("with_steps", with_steps, 10, since(0));
+      v.tagged("steps", steps, 11, since(0));
     }
   };
 

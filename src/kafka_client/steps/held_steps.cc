@@ -33,16 +33,17 @@ Task<JobSteps> peek_steps(Client& client, Delivery delivery) {
   co_return co_await steps_in_answer(answer.steps);
 }
 
-Task<std::optional<Slice>> save_step(Client& client, const Delivery& delivery, std::string_view name,
-                                     std::string_view value) {
+Task<std::optional<JobStep>> save_step(Client& client, const Delivery& delivery, std::string_view name,
+                                       std::string_view value, bool is_error) {
   co_await check_step_name(name);
   co_await check_step_value(name, value);
   kafka::SaveStepsRequest request = request_to_save(StepKind::kValue, name, value);
+  request.steps.front().is_error = is_error;
   const StepAction action{"save the step", name};
   const auto answer = co_await insist_as_holder(client, delivery, request, action);
   JobSteps stored = co_await steps_in_answer(answer.steps);
   if (stored.empty()) co_return std::nullopt;
-  co_return std::move(stored.front().value);
+  co_return std::move(stored.front());
 }
 
 Task<> save_cursor(Client& client, const Delivery& delivery, std::string_view value) {

@@ -17,9 +17,9 @@ Task<JobSteps> read_steps(Client& client, const Delivery& delivery);
 // The same in one short attempt, for a caller that can do without them.
 Task<JobSteps> peek_steps(Client& client, Delivery delivery);
 
-// It returns after the commit. If the job had the step already, the result is the stored value.
-Task<std::optional<Slice>> save_step(Client& client, const Delivery& delivery, std::string_view name,
-                                     std::string_view value);
+// It returns after the commit. If the job had the step already, the result is the stored one.
+Task<std::optional<JobStep>> save_step(Client& client, const Delivery& delivery, std::string_view name,
+                                       std::string_view value, bool is_error);
 Task<> save_cursor(Client& client, const Delivery& delivery, std::string_view value);
 
 struct StepWait {

@@ -98,6 +98,25 @@ Task<> add_child_offsets(Client& client, const CallId& id, ChildPage& page) {
   co_await in_each_partition<bool>(static_cast<std::int32_t>(places.size()), ask);
 }
 
+std::string why_no_children(const JobName& job, const JobSteps& steps, const std::string& wanted) {
+  constexpr std::size_t kNamedCallsMax = 10;
+  std::vector<std::string> calls;
+  for (const JobStep& step : steps) {
+    if (step.kind != StepKind::kCall) continue;
+    if (step.name == wanted)
+      return fmt::format(
+          "The call '{}' of the job {} has no children now. A worker adds them when it next runs the job.",
+          printable(wanted), job_name_text(job));
+    if (calls.size() <= kNamedCallsMax)
+      calls.push_back(calls.size() < kNamedCallsMax ? fmt::format("'{}'", printable(step.name))
+                                                    : "and others");
+  }
+  return fmt::format("The job {} has no call '{}'. {}", job_name_text(job), printable(wanted),
+                     !calls.empty()  ? fmt::format("Its calls are {}.", fmt::join(calls, ", "))
+                     : steps.empty() ? "It has saved no steps yet, or it has finished and keeps none."
+                                     : "None of its steps is a call.");
+}
+
 }  // namespace
 
 Task<QueueJob> find_job_with_steps(Client& client, const Queue& queue, const JobName& name) {
@@ -117,10 +136,7 @@ Task<ChildPage> list_children(Client& client, const Queue& queue, const JobName&
   const auto call = std::ranges::find_if(
       steps, [&](const JobStep& step) { return step.kind == StepKind::kCall && step.name == choice.step; });
   std::optional<CallOutcome> outcome = call == steps.end() ? std::nullopt : outcome_of_call(*call);
-  if (!outcome)
-    co_await refuse(Code::kNotFound,
-                    fmt::format("The job {} knows no children of a call '{}'. A finished job keeps no steps.",
-                                job_name_text(name), printable(choice.step)));
+  if (!outcome) co_await refuse(Code::kNotFound, why_no_children(name, steps, choice.step));
   ChildPage page{
       .outcome = std::move(*outcome),
       .path = fmt::format("{}{}{}.", choice.within, choice.within.empty() ? "" : ".", call - steps.begin())};

@@ -18,7 +18,7 @@ records::json::object plain_step_json(const JobStep& step, const std::optional<C
   shown["state"] = state_of_step(step, outcome);
   shown["at_ms"] = step.at_ms;
   if (step.ends_ms > 0) shown["until_ms"] = step.ends_ms;
-  if (step.state == StepState::kDone && (step.kind <= StepKind::kCursor || step.kind == StepKind::kSignal))
+  if (step.kind <= StepKind::kCursor || (step.kind == StepKind::kSignal && step.state == StepState::kDone))
     set_bytes_field(shown, "value", step.value.text());
   if (step.has_failed) shown["is_failed"] = true;
   if (outcome) shown["count"] = outcome->children.size();
@@ -54,7 +54,7 @@ std::optional<CallOutcome> outcome_of_call(const JobStep& step) {
 
 std::string_view state_of_step(const JobStep& step, const std::optional<CallOutcome>& outcome) {
   if (step.is_open()) return "waiting";
-  if (step.kind == StepKind::kLost) return "failed";
+  if (step.kind == StepKind::kLost || step.state == StepState::kFailed) return "failed";
   if (step.kind == StepKind::kCall) return outcome && outcome->failures() == 0 ? "done" : "failed";
   return step.kind == StepKind::kSignal && step.state == StepState::kTimedOut ? "timed_out" : "done";
 }
@@ -80,6 +80,7 @@ Outcome<records::json::array> steps_json_for_worker(const JobSteps& steps) {
                                 as_utf8(step.name)));
     records::json::object shown = plain_step_json(step, outcome);
     if (outcome) {
+      if (!step.digest.empty()) shown["digest"] = as_utf8(step.digest);
       records::json::array& children = shown["children"].emplace_array();
       children.reserve(outcome->children.size());
       for (std::size_t index = 0; index < outcome->children.size(); ++index)

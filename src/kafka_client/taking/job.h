@@ -27,6 +27,8 @@ struct Job {
   // Only a last try that follows another one has it, and only if the leader tells it. See share/spare_try.h.
   std::optional<bool> is_suspect = {};
   bool has_steps = false;
+  // These are the bytes of encode_steps(). They are empty unless the take has brought the steps.
+  Slice steps = {};
 };
 
 struct Verdict {
@@ -47,7 +49,7 @@ struct Verdict {
   std::optional<Slice> result = {};    // kAccept
   std::string result_error = {};       // kAccept: why there is no result
   std::optional<Slice> progress = {};  // kExtend
-  // If the job becomes a dead letter, its redrive repeats these waits and calls.
+  // If the job becomes a dead letter, its redrive repeats these waits and calls. A saved error is forgotten at once.
   std::vector<kafka::SettleJobsRequest::FailedStep> failed_steps = {};
   std::int16_t tries = 0;  // kRelease: the job's handler allows so many tries, if the queue has fewer
 };

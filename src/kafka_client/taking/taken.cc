@@ -28,6 +28,14 @@ Priority level_of_taken(const records::RecordView& record) {
   return priority_in_header(last);
 }
 
+std::shared_ptr<const std::map<std::int64_t, Slice>> steps_in_take(
+    const kafka::TakeJobsResponse::Partition& taken) {
+  auto steps = std::make_shared<std::map<std::int64_t, Slice>>();
+  for (const auto& job : taken.steps) steps->emplace(job.offset, job.steps);
+  for (const std::int64_t job : taken.with_steps) steps->try_emplace(job);
+  return steps;
+}
+
 }  // namespace
 
 Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const JobProtocol::Answer& answer)
@@ -51,8 +59,7 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
     if (one.tells_suspects)
       part.suspects =
           std::make_shared<const std::set<std::int64_t>>(one.suspects.begin(), one.suspects.end());
-    if (!one.with_steps.empty())
-      part.with_steps = std::make_shared<const std::vector<std::int64_t>>(one.with_steps);
+    if (!one.with_steps.empty()) part.with_steps = steps_in_take(one);
     find_gaps(part);
     is_compressed_ = is_compressed_ || records::has_compressed(part.batches);
     if (!part.open.empty()) parts_.push_back(std::move(part));
@@ -150,8 +157,8 @@ std::vector<Job> Taken::unpack_next(std::size_t memory_bytes) {
       if (held.empty()) continue;  // a producer has written the offset twice
       std::erase_if(record.headers, [](const auto& header) { return is_steps_header(header.first); });
       jobs.push_back({std::move(record), receipt_of(part, held.key(), held.mapped()), memory});
-      jobs.back().has_steps =
-          part.with_steps != nullptr && std::ranges::binary_search(*part.with_steps, held.key());
+      jobs.back().has_steps = part.with_steps != nullptr && part.with_steps->contains(held.key());
+      if (jobs.back().has_steps) jobs.back().steps = part.with_steps->at(held.key());
       if (tries_ != 0) jobs.back().is_last_try = tries_ > 0 && held.mapped() >= tries_;
       if (grants_own_tries_ && jobs.back().is_last_try.value_or(false))
         jobs.back().is_last_try =

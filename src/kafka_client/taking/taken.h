@@ -62,8 +62,8 @@ class Taken {
     std::map<std::int64_t, std::int16_t> open = {};  // locked offsets, with their delivery counts
     // Null if the leader does not tell them.
     std::shared_ptr<const std::set<std::int64_t>> suspects = {};
-    // These offsets rise. It is null if no job has steps.
-    std::shared_ptr<const std::vector<std::int64_t>> with_steps = {};
+    // The steps of a job are empty unless the take has brought them. It is null if no job has steps.
+    std::shared_ptr<const std::map<std::int64_t, Slice>> with_steps = {};
   };
   Receipt receipt_of(const Part& part, std::int64_t offset, std::int16_t deliveries) const;
   void find_gaps(Part& part);

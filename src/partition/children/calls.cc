@@ -96,6 +96,7 @@ void Calls::open(std::string group, Call call) {
   for (const auto& [number, words] : one.call.words) one.word_bytes += bytes_of_words(words);
   if (one.call.ends_ms > 0) timeouts_.emplace(one.call.ends_ms, id);
   frame_bytes_ += frame_bytes_of(one.call);
+  depth_bytes_.at(one.call.depth) += frame_bytes_of(one.call);
   note(one);
 }
 
@@ -152,6 +153,7 @@ void Calls::erase(std::map<Name, CallId>::iterator name, ClosedCalls& closed) {
   unnote(found->second);
   timeouts_.erase({call.ends_ms, call.id});
   frame_bytes_ -= frame_bytes_of(call);
+  depth_bytes_.at(call.depth) -= frame_bytes_of(call);
   by_parent_.erase(name);
   calls_.erase(found);
   if (calls_.empty()) group_.clear();
@@ -186,7 +188,7 @@ bool Calls::read(ByteReader& in) {
 bool operator==(const Calls& a, const Calls& b) {
   const auto members = [](const Calls& of) {
     return std::tie(of.group_, of.calls_, of.by_parent_, of.complete_, of.timeouts_, of.with_words_,
-                    of.word_bytes_, of.frame_bytes_);
+                    of.word_bytes_, of.frame_bytes_, of.depth_bytes_);
   };
   return members(a) == members(b);
 }

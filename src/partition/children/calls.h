@@ -6,6 +6,7 @@
 #include "base/bytes_io.h"
 #include "partition/children/child_commands.h"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -26,8 +27,10 @@ using ClosedCalls = std::vector<ClosedCall>;
 
 class Calls {
  public:
-  // The leader opens no further call beyond this, so that a snapshot fits into a frame.
-  static constexpr std::size_t kSavedBytesMax = 48u << 20;
+  // The leader postpones further calls beyond this, so that a snapshot fits into a frame.
+  static constexpr std::size_t kSavedBytesMax = 36u << 20;
+  // The calls of each depth may always take so much. So the deepest ones can end, and make room for their ancestors.
+  static constexpr std::size_t kReservedBytesOfDepth = 768u << 10;
   using Name = std::pair<Offset, StepKey>;
 
   bool is_empty() const { return calls_.empty(); }
@@ -46,6 +49,10 @@ class Calls {
   std::size_t word_bytes() const { return word_bytes_; }
   // Whether this end would count.
   bool awaits(const CallId& id, const QueuePlace& from, std::uint16_t number) const;
+  // So many children of the call have no end. Requires an open call.
+  std::size_t unfinished_in(const CallId& id) const {
+    return static_cast<std::size_t>(calls_.at(id).unfinished);
+  }
   // The page has the calls of the first parents from this offset on. It ends with the parent that reaches the size.
   CallPage page(Offset from, std::size_t bytes_max) const;
   // This number is the replica's own, and rises with each change.
@@ -53,6 +60,8 @@ class Calls {
   // Both are estimates. The first is that of the memory.
   std::size_t bytes() const;
   std::size_t saved_bytes() const { return frame_bytes_ + word_bytes_; }
+  // This is the saved size of the calls whose children have this depth, without their words.
+  std::size_t bytes_at_depth(std::uint8_t depth) const { return depth_bytes_.at(depth); }
 
   // The caller has checked that the parent has not ended.
   void open(std::string group, Call call);
@@ -95,6 +104,7 @@ class Calls {
   std::set<std::pair<std::size_t, CallId>> with_words_;
   std::size_t word_bytes_ = 0;
   std::size_t frame_bytes_ = 0;
+  std::array<std::size_t, kChildDepthMax + 1> depth_bytes_ = {};
   std::uint64_t changes_ = 0;
 };
 

@@ -19,11 +19,11 @@ struct SaveSteps {
   std::string group = {};
   // The job's record may follow in the same term.
   Offset job{0};
-  // Each adds a step, or replaces an open one or the cursor. Any other step stays as it is. No two have the same key.
+  // Each adds a step, or replaces an open one, an error or the cursor. Any other step stays. No two have the same key.
   JobSteps steps = {};
   // The next give-back of the job lets it wait for these.
   std::vector<StepKey> awaited = {};
-  // The job is about to become a dead letter because of these.
+  // The job's verdict has named these as failed.
   std::vector<StepKey> failed = {};
   // An operator ends these sleeps and waits for signals before their time, if they are open.
   std::vector<StepKey> ended = {};

@@ -32,8 +32,10 @@ void put_step(std::vector<StepPlace>& places, const JobStep& step, Index entry) 
   auto place = std::ranges::find(places, key, &StepPlace::key);
   if (place == places.end())
     place = places.insert(place, {.entry = entry, .key = key});
-  else if (place->state != StepState::kOpen && place->kind != StepKind::kCursor)
+  else if (!place->is_replaceable())
     return;
+  else if (!step.is_open() && step.kind != StepKind::kCursor)
+    place = std::rotate(place, place + 1, places.end());
   place->entry = entry;
   place->value_bytes = counted_bytes_of(step);
   place->kind = step.kind;
@@ -53,7 +55,7 @@ struct StepPlaceFields {
       self.is_awaited = (flags & kIsAwaited) != 0;
       self.has_failed = (flags & kHasFailed) != 0;
     }
-    io.require(flags < 2 * kHasFailed && self.kind <= StepKind::kLost && self.state <= StepState::kTimedOut);
+    io.require(flags < 2 * kHasFailed && self.kind <= StepKind::kLost && self.state <= StepState::kFailed);
     io.require(share::is_stored_offset(as_bit(self.entry)));
   }
 };
@@ -61,8 +63,8 @@ struct StepPlaceFields {
 }  // namespace
 
 std::uint32_t counted_bytes_of(const JobStep& step) {
-  return static_cast<std::uint32_t>(step.kind == StepKind::kCall ? counted_bytes_of_call(step.value.bytes())
-                                                                 : step.value.size());
+  if (step.kind != StepKind::kCall) return static_cast<std::uint32_t>(step.value.size());
+  return static_cast<std::uint32_t>(counted_bytes_of_call(step.value.bytes()) + step.contents.size());
 }
 
 // ---- queries --------------------------------------------------------------------------------------------
@@ -139,12 +141,14 @@ void StepTable::edit(Offset job, Edit change) {
 
   count(before, -1);
   count(after, 1);
-  // A step keeps its position, and several steps may share an entry.
-  for (std::size_t i = 0; i < before.size(); ++i) {
-    const Index entry = before.begin()[static_cast<std::ptrdiff_t>(i)].entry;
-    const bool stays = i < after.size() && after[i].entry == entry;
-    if (!stays && !std::ranges::contains(after, entry, &StepPlace::entry))
-      entries_.erase(as_bit(entry), as_bit(entry));
+  // Most steps keep their order, and several steps may share an entry.
+  auto next = after.begin();
+  for (const StepPlace& place : before) {
+    const auto found = std::ranges::find(next, after.end(), place.entry, &StepPlace::entry);
+    if (found != after.end())
+      next = found;
+    else if (!std::ranges::contains(after, place.entry, &StepPlace::entry))
+      entries_.erase(as_bit(place.entry), as_bit(place.entry));
   }
   if (!awaited_among(after)) due_.erase(job, job);
 
@@ -166,9 +170,14 @@ void StepTable::apply(const SaveSteps& save, Index entry) {
     for (StepPlace& place : places) {
       if (!save.awaited.empty())
         place.is_awaited = is_wait(place.kind) && std::ranges::contains(save.awaited, place.key);
-      if (is_wait(place.kind) && std::ranges::contains(save.failed, place.key)) place.has_failed = true;
-      if (place.state == StepState::kOpen && std::ranges::contains(save.ended, place.key))
-        place.state = state_after_time(place.kind);
+      const bool can_fail = is_wait(place.kind) || place.state == StepState::kFailed;
+      if (can_fail && std::ranges::contains(save.failed, place.key)) place.has_failed = true;
+    }
+    for (const StepKey key : save.ended) {
+      const auto place = std::ranges::find(places, key, &StepPlace::key);
+      if (place == places.end() || place->state != StepState::kOpen) continue;
+      place->state = state_after_time(place->kind);
+      std::rotate(place, place + 1, places.end());
     }
     if (std::ranges::contains(places, entry, &StepPlace::entry)) entries_.insert(as_bit(entry));
     if (!save.awaited.empty()) due_.erase(save.job, save.job);

@@ -33,6 +33,10 @@ struct StepPlace {
   StepState state = StepState::kDone;
   bool is_awaited : 1 = false;
   bool has_failed : 1 = false;
+
+  bool is_replaceable() const {
+    return state == StepState::kOpen || state == StepState::kFailed || kind == StepKind::kCursor;
+  }
   friend bool operator==(const StepPlace&, const StepPlace&) = default;
 };
 
@@ -58,7 +62,7 @@ class StepTable {
 
   bool is_empty() const { return blocks_.empty(); }
   const std::string& group() const { return group_; }
-  // They come in the order of their first saving, and are valid until the next change.
+  // The ended ones come in the order of their ends. All are valid until the next change.
   std::span<const StepPlace> places_of(Offset job) const;
   const StepPlace* find(Offset job, StepKey key) const;
   // The first job with steps from this offset on.

@@ -109,7 +109,7 @@ TEST_F(JobStepsTest, ASleepCostsNoTryAndItsFirstCallFixesItsEnd) {
   run(2);
   const Held rested = take();
   EXPECT_EQ(rested.deliveries, 1);
-  EXPECT_THAT(read(rested), ElementsAre("nap=", "go=yes"));
+  EXPECT_THAT(read(rested), ElementsAre("go=yes", "nap="));
 }
 
 TEST_F(JobStepsTest, AnEarlySignalIsKeptAndReplacesNoStep) {

@@ -172,6 +172,35 @@ TEST_F(KeptStepsTest, AValueLeavesTheDiskAfterItsJobHasEnded) {
   EXPECT_THAT(read(take()), testing::SizeIs(11));
 }
 
+// The queue gets no further record, and the value lies behind a step that is still needed.
+class IdleQueueTest : public KeptStepsTest, public testing::WithParamInterface<bool> {};
+
+TEST_P(IdleQueueTest, AValueLeavesTheDiskAlsoFromTheEndOfTheLog) {
+  set_topic("retention.finished.ms", "1000");
+  set_topic("segment.ms", "60000");
+  add(2);
+  const Held ending = take(), waiting = take();
+  work_off_others();
+  if (GetParam()) add();
+  ASSERT_EQ(save(waiting, step("kept", "1")), ErrorCode::kNone);
+  ASSERT_EQ(save(ending, step("charge", "<secret>")), ErrorCode::kNone);
+  ASSERT_EQ(wait(waiting, {signal_within(-1)}), ErrorCode::kNone);
+  const Index entry = table().places_of(Offset(ending.offset)).front().entry;
+  // Another topic turns the write-ahead log over, so the value reaches a segment.
+  world.create_topic("busy", 1, 3, {{"retention.bytes", "1048576"}});
+  for (int i = 0; i < 200 && !is_in_a_segment("<secret>"); ++i, run(1))
+    world.client(world.leader("busy", 0).value())
+        .call(produce_of("busy", 0, batch_from(std::vector{record(std::string(30'000, 'x'))})),
+              kProduceVersion);
+  ASSERT_TRUE(is_in_a_segment("<secret>"));
+  ASSERT_EQ(say(VerdictKind::kAccept, ending), share::Ruling::kDone);
+  for (int i = 0; i < 48 && is_in_a_segment("<secret>"); ++i) run(10);
+  EXPECT_FALSE(is_in_a_segment("<secret>"));
+  EXPECT_GE(host().replica()->log_start().index, entry);
+}
+
+INSTANTIATE_TEST_SUITE_P(BesideAWaitingRecord, IdleQueueTest, testing::Bool());
+
 // The steps of a redriven job stand before its record, and so behind the records that go.
 TEST_F(KeptStepsTest, RetentionOfEarlierJobsKeepsThoseOfARedrivenJob) {
   for (int i = 0; i < 8; ++i) die_after_a_step();
@@ -211,7 +240,8 @@ TEST_F(KeptStepsTest, ALostStepMakesADeadLetterThatSaysSo) {
   const ErrorCode error = ask(saving(job, {})).error_code;
   EXPECT_THAT(error, testing::AnyOf(ErrorCode::kResourceNotFound, ErrorCode::kInvalidRecordState));
   redrive();
-  EXPECT_THAT(moved(), ElementsAre(HasSubstr("reason=the brokers have lost 1 of the job's saved steps")));
+  EXPECT_THAT(moved(),
+              ElementsAre(HasSubstr("reason=the brokers may have lost steps or signals of the job")));
   EXPECT_THAT(read(take()), ElementsAre("kept=1", "go=yes"));
 }
 

@@ -9,6 +9,7 @@
 #include "broker/queue/share_host.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
+#include "model/call_contents.h"
 
 #include <fmt/format.h>
 
@@ -36,6 +37,10 @@ std::optional<StepRefusal> mistake_in_call(const kafka::CallChildrenRequest& req
         ErrorCode::kMessageTooLarge,
         fmt::format("a call has at most {} children, and '{}' has {}: let some children call the others",
                     kCallChildrenMax, printable(request.name), request.children.size())};
+  if (request.digest.size() > kCallDigestBytesMax || request.contents.size() > kCallContentsBytesMax)
+    return invalid_step(
+        fmt::format("the digest of a call has at most {} bytes, and the hashes of its children {}",
+                    kCallDigestBytesMax, kCallContentsBytesMax));
   const auto is_place = [](const auto& place) { return QueuePlace{place.queue, place.partition}.is_valid(); };
   const auto has_place = [&](const auto& child) {
     return child.place >= 0 && child.place < std::ssize(request.places);

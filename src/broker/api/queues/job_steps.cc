@@ -43,6 +43,8 @@ std::optional<StepRefusal> mistake_in_sent_step(const kafka::SaveStepsRequest::S
     return invalid_step(fmt::format("no step has the kind {}", step.kind));
   const auto kind = static_cast<StepKind>(step.kind);
   if (auto mistake = mistake_in_step(kind, step.name, step.value)) return mistake;
+  if (step.is_error && kind != StepKind::kValue)
+    return invalid_step("only a step with a value can have an error");
   if (!is_wait(kind))
     return waits ? std::optional(invalid_step("a job waits only for sleeps, signals and calls"))
                  : std::nullopt;

@@ -68,8 +68,10 @@ bool has_sound_texts(const SentVerdict& verdict) {
       (kind != share::VerdictKind::kExtend || verdict.progress->size() > Request::kProgressBytesMax))
     return false;
   if (verdict.failed_steps.size() > kJobStepsMax) return false;
-  for (const Request::FailedStep& step : verdict.failed_steps)
-    if (!is_wait(static_cast<StepKind>(step.kind)) || step.name.size() > kStepNameBytesMax) return false;
+  for (const Request::FailedStep& step : verdict.failed_steps) {
+    const auto named = static_cast<StepKind>(step.kind);
+    if ((named != StepKind::kValue && !is_wait(named)) || step.name.size() > kStepNameBytesMax) return false;
+  }
   if (!verdict.result && verdict.result_error.empty()) return true;
   if (kind != share::VerdictKind::kAccept) return false;
   if (!verdict.result) return verdict.result_error.size() <= Request::kReasonBytesMax;

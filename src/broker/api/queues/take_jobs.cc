@@ -88,6 +88,7 @@ TakeJobsResponse answer_to_take(ShardContext& shard, const TakeJobsRequest& requ
     shown.tells_suspects = place.answer.suspects.has_value();
     if (place.answer.suspects) shown.suspects = std::move(*place.answer.suspects);
     shown.with_steps = std::move(place.answer.with_steps);
+    for (auto& [job, steps] : place.answer.steps) shown.steps.push_back({job, std::move(steps)});
     shown.records.emplace(std::move(place.answer.batches));
     for (const share::Part& part : place.answer.acquired)
       shown.acquired_records.push_back({part.first.value, part.last.value, part.deliveries});

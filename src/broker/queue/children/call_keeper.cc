@@ -58,13 +58,25 @@ void CallKeeper::take_report(ReportChildrenCall report, CallDone<ReportChildrenC
     answer_to(closed_among(host->partition().calls(), std::move(asked)));
   };
   if (report.ends.calls.empty()) return with_confirmed_lead(shard_, host_.id(), std::move(answer));
-  log_.defer([this, command = partition::encode(std::move(report.ends)),
-              then = std::move(answer)](bool may) mutable {
+  log_.defer([this, ends = std::move(report.ends), then = std::move(answer)](bool may) mutable {
     if (!may) return then(nullptr);
-    log_.propose(std::move(command), {}, [this, last = std::move(then)](ErrorCode error) mutable {
+    log_.propose(partition::encode(ends), {}, [this, last = std::move(then)](ErrorCode error) mutable {
       last(error == ErrorCode::kNone ? &host_ : nullptr);
     });
+    if (!log_.is_astray()) close_completed(std::move(ends));
   });
+}
+
+// The value of the step and the waking of the parent then share the flush of the last ends.
+void CallKeeper::close_completed(partition::EndChildren proposed) {
+  for (partition::ChildEnds& of_call : proposed.calls) {
+    if (!host_.serves()) return;
+    const partition::Calls& calls = host_.partition().calls();
+    if (calls.find(of_call.call) == nullptr || calls.unfinished_in(of_call.call) != of_call.ends.size())
+      continue;
+    if (saving_.size() < kSavedCallsAtOnce && saving_.insert(of_call.call).second)
+      begin_saving(of_call.call, std::move(of_call.ends));
+  }
 }
 
 // A forged header must not fetch the steps of a child in another queue.
@@ -130,27 +142,33 @@ ShareCommitted CallKeeper::ending_of_save(const CallId& id) {
 }
 
 // The failed children of all calls of a job share one bound, so their steps need the job's other calls.
-void CallKeeper::begin_saving(const CallId& id) {
+void CallKeeper::begin_saving(const CallId& id, std::vector<partition::ChildEnds::End> proposed) {
   const partition::Call* call = host_.partition().calls().find(id);
   if (call == nullptr) return void(saving_.erase(id));
   std::vector<StepKey> keys{call->key()};
-  if (has_steps_of_children(*call))
+  if (has_steps_of_children(*call) ||
+      std::ranges::any_of(proposed, [](const auto& end) { return !end.words.steps.empty(); }))
     for (const partition::StepPlace& place : host_.partition().steps().places_of(call->parent))
       if (place.kind == StepKind::kCall && place.key != keys.front()) keys.push_back(place.key);
   keeper_.decide(call->parent, std::move(keys), shard_.clock().monotonic_us() + kReadCallUs,
-                 [this, id, ended = ending_of_save(id)](ErrorCode error, const ReadSteps& read) mutable {
+                 [this, id, ends = std::move(proposed), ended = ending_of_save(id)](
+                     ErrorCode error, const ReadSteps& read) mutable {
                    const partition::Call* still =
                        error == ErrorCode::kNone ? host_.partition().calls().find(id) : nullptr;
-                   still == nullptr ? ended(error) : save(*still, read);
+                   if (still == nullptr) return ended(error);
+                   ends.empty() ? save(*still, read) : save(with_ends(*still, std::move(ends)), read);
                  });
 }
 
 OutcomeRoom CallKeeper::room_for(const partition::Call& call, const JobSteps& read) const {
   const StepKey key = call.key();
-  const std::size_t counted = keeper_.bytes_beside(call.parent, key);
+  std::size_t counted = keeper_.bytes_beside(call.parent, key);
   std::size_t steps = 0;
   for (const JobStep& step : read)
-    if (step.key() != key) steps += step.value.size() - counted_bytes_of_call(step.value.bytes());
+    if (step.key() != key)
+      steps += step.value.size() - counted_bytes_of_call(step.value.bytes());
+    else
+      counted += step.contents.size();
   return {kJobStepBytesMax - std::min(counted, kJobStepBytesMax),
           kChildStepBytesMax - std::min(steps, kChildStepBytesMax)};
 }
@@ -180,6 +198,10 @@ void CallKeeper::save(const partition::Call& call, const ReadSteps& read) {
                .value = encode_call_outcome(outcome),
                .at_ms = keeps_time ? before->at_ms : std::max<std::int64_t>(shard_.clock().wall_ms(), 0),
                .ends_ms = call.ends_ms};
+  if (before != read.steps.end()) {
+    step.digest = before->digest;
+    step.contents = before->contents;
+  }
   if (is_done) {
     keeper_.propose({.job = job, .steps = {std::move(step)}}, ending_of_save(call.id));
     if (is_awaited) waker_.wake_at_once(job);

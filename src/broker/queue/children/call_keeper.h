@@ -31,7 +31,9 @@ class CallKeeper : SharePart {
 
  private:
   void work();
-  void begin_saving(const CallId& id);
+  // The log has `proposed`, the last ends of the call, but they may not be applied yet.
+  void begin_saving(const CallId& id, std::vector<partition::ChildEnds::End> proposed = {});
+  void close_completed(partition::EndChildren proposed);
   void save(const partition::Call& call, const ReadSteps& read);
   OutcomeRoom room_for(const partition::Call& call, const JobSteps& read) const;
   ShareCommitted ending_of_save(const CallId& id);

@@ -46,6 +46,17 @@ void continue_call(partition::Call& call, const CallOutcome& earlier) {
   }
 }
 
+partition::Call with_ends(partition::Call call, std::vector<partition::ChildEnds::End> ends) {
+  for (partition::ChildEnds::End& end : ends) {
+    partition::Call::Child& child = call.children.at(end.number);
+    if (child.end != ChildEnd::kUnfinished) continue;
+    child.end = end.end;
+    child.offset = end.offset;
+    if (end.words != partition::Call::Words()) call.words.emplace(end.number, std::move(end.words));
+  }
+  return call;
+}
+
 MergedOutcome merge_outcome(const partition::Call& call, const std::optional<CallOutcome>& stored) {
   const bool has_stored = stored && stored->children.size() == call.children.size();
   MergedOutcome merged{.outcome = {call.places, {}}};

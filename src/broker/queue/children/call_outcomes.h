@@ -28,6 +28,9 @@ bool has_same_queues(const auto& call, const auto& other) {
 // Requires has_same_queues().
 void continue_call(partition::Call& call, const CallOutcome& earlier);
 
+// Returns the call as it will be when these ends are applied.
+partition::Call with_ends(partition::Call call, std::vector<partition::ChildEnds::End> ends);
+
 struct MergedOutcome {
   CallOutcome outcome = {};
   // The call has the ends of these children, but the step lacks them. They are unfinished in `outcome`.

@@ -7,6 +7,7 @@
 #include "broker/shard/shard_context.h"
 #include "metadata/queues.h"
 #include "metadata/settings/queue_configs.h"
+#include "model/call_contents.h"
 #include "share/index/job_index.h"
 
 #include <fmt/format.h>
@@ -38,6 +39,33 @@ kafka::CallChildrenResponse refusal_of_changed_call(const partition::Call& asked
               saved == asked.children.size() ? "other queues" : fmt::format("{}", asked.children.size()))};
 }
 
+kafka::CallChildrenResponse refusal_of_contents(const std::string& name, CallMismatch mismatch) {
+  return {
+      ErrorCode::kDuplicateResource,
+      fmt::format(
+          "the call '{}' {}: make the list of children in a step, so that each delivery gets the same",
+          printable(name),
+          mismatch == CallMismatch::kOtherCount ? "had another number of children before"
+          : mismatch == CallMismatch::kOtherChildren
+              ? "had other children before"
+              : "has children that differ only in values that have changed, so their results cannot be told apart")};
+}
+
+// The result is empty if the request has the saved order.
+Result<std::vector<std::int32_t>, CallMismatch> indexes_of_saved_children(
+    const JobStep& step, const kafka::CallChildrenRequest& request) {
+  const bool has_same_digest = !step.digest.empty() && step.digest == request.digest;
+  if (has_same_digest || step.contents.empty() || request.contents.empty())
+    return std::vector<std::int32_t>();
+  const auto saved = decode_call_contents(step.contents.bytes()),
+             asked = decode_call_contents(request.contents.bytes());
+  if (!saved || !asked || asked->children != request.children.size())
+    return unexpected(CallMismatch::kOtherChildren);
+  auto indexes = match_children(*saved, *asked);
+  if (indexes && std::ranges::is_sorted(*indexes)) indexes->clear();
+  return indexes;
+}
+
 bool is_ordered_queue(const metadata::Cluster& cluster, const std::string& name) {
   const metadata::Topic* queue = metadata::queue_named(cluster, name);
   const auto rules = queue == nullptr ? std::nullopt : metadata::queue_rules(queue->configs);
@@ -53,7 +81,7 @@ void CallRequests::call(kafka::CallChildrenRequest request, std::int64_t deadlin
                  [this, deadline_us, asked = std::move(request), answer_to = std::move(done)](
                      ErrorCode error, const ReadSteps& read) mutable {
                    if (error != ErrorCode::kNone) return answer_to({error});
-                   call_now(asked, read, deadline_us, std::move(answer_to));
+                   call_now(std::move(asked), read, deadline_us, std::move(answer_to));
                  });
 }
 
@@ -68,22 +96,46 @@ void CallRequests::refuse_as_a_save(const kafka::CallChildrenRequest& request, s
       });
 }
 
-void CallRequests::call_now(const kafka::CallChildrenRequest& request, const ReadSteps& read,
+void CallRequests::call_now(kafka::CallChildrenRequest request, const ReadSteps& read,
                             std::int64_t deadline_us, Called done) {
-  partition::Call call = call_asked_by(request);
-  if (!keeper_.holds({call.parent, request.delivery_count, request.member_id}) || read.lost > 0 ||
-      host_.partition().children().awaits_steps(call.parent))
+  const Offset job(request.offset);
+  if (!keeper_.holds({job, request.delivery_count, request.member_id}) || read.lost > 0 ||
+      host_.partition().children().awaits_steps(job))
     return refuse_as_a_save(request, deadline_us, std::move(done));
-  const std::int64_t now_ms = std::max<std::int64_t>(shard_.clock().wall_ms(), 0);
-  const bool is_new = read.steps.empty();
-  JobStep step =
-      is_new ? JobStep{StepKind::kCall, StepState::kOpen, call.name, {}, now_ms} : read.steps.front();
-  if (step.kind != StepKind::kCall || step.name != call.name)
+  if (read.steps.empty() || read.steps.front().is_forgotten())
+    return call_in_order(request,
+                         {.kind = StepKind::kCall,
+                          .state = StepState::kOpen,
+                          .name = request.name,
+                          .at_ms = std::max<std::int64_t>(shard_.clock().wall_ms(), 0),
+                          .digest = request.digest,
+                          .contents = request.contents},
+                         true, std::move(done));
+  const JobStep& step = read.steps.front();
+  if (step.kind != StepKind::kCall || step.name != request.name)
     return done(
         {ErrorCode::kDuplicateResource,
          fmt::format("the job has saved '{}' as a step or a sleep, so it cannot be a call now: give it "
                      "another name",
                      printable(step.name))});
+  auto indexes = indexes_of_saved_children(step, request);
+  if (!indexes) return done(refusal_of_contents(step.name, indexes.error()));
+  if (!indexes->empty()) {
+    auto given = std::exchange(request.children, {});
+    for (const std::int32_t index : *indexes)
+      request.children.push_back(std::move(given[static_cast<std::size_t>(index)]));
+  }
+  call_in_order(request, step, false,
+                [order = std::move(*indexes),
+                 answer_to = std::move(done)](kafka::CallChildrenResponse response) mutable {
+                  response.indexes = std::move(order);
+                  answer_to(std::move(response));
+                });
+}
+
+void CallRequests::call_in_order(const kafka::CallChildrenRequest& request, JobStep step, bool is_new,
+                                 Called done) {
+  partition::Call call = call_asked_by(request);
   if (step.is_open() && host_.partition().calls().find(call.parent, call.key()) != nullptr)
     return done(answer_for(call, std::move(step)));
   const auto earlier = decode_call_outcome(step.value);
@@ -92,11 +144,15 @@ void CallRequests::call_now(const kafka::CallChildrenRequest& request, const Rea
   if (!step.is_open()) return done({.steps = encode_steps({std::move(step)})});
 
   const bool gets_timeout = step.ends_ms == 0 && request.wait_ms >= 0;
-  if (gets_timeout) step.ends_ms = now_ms + 1 + request.wait_ms;
+  if (gets_timeout) step.ends_ms = std::max<std::int64_t>(shard_.clock().wall_ms(), 0) + 1 + request.wait_ms;
   call.ends_ms = step.ends_ms;
   auto refusal = place_in_pipeline(request, call);
   if (!refusal) refusal = lack_of_room(call, step);
   if (refusal) return done({refusal->error, std::move(refusal->message)});
+  // A refused worker would keep its slot, while the children that could make room wait behind the parent.
+  const bool has_timed_out = call.ends_ms != 0 && call.ends_ms <= shard_.clock().due_ms();
+  if (!call.children.empty() && !has_timed_out && !keeper_.has_room_for_call(call.parent))
+    return answer_with_step(call.parent, std::move(step), is_new || gets_timeout, std::move(done));
   if (earlier) continue_call(call, *earlier);
   open(std::move(call), std::move(step), is_new || gets_timeout, std::move(done));
 }
@@ -150,14 +206,16 @@ std::optional<StepRefusal> CallRequests::place_in_pipeline(const kafka::CallChil
 // The step must have room for the children's ends, even without any result.
 std::optional<StepRefusal> CallRequests::lack_of_room(const partition::Call& call, JobStep step) const {
   if (step.value.empty()) step.value = encode_call_outcome(merge_outcome(call, std::nullopt).outcome);
-  if (auto refusal = keeper_.refusal_of(call.parent, {std::move(step)})) return refusal;
-  // A call of a child gets a quarter more, since only the ends of children close calls.
-  const std::size_t bytes_max = partition::Calls::kSavedBytesMax / 4 * (call.depth > 1 ? 4 : 3);
-  if (host_.partition().calls().saved_bytes() < bytes_max) return std::nullopt;
-  return StepRefusal{
-      ErrorCode::kNotEnoughReplicas,
-      "too many jobs of this partition wait for children: start more workers for the children, or "
-      "give the queue more partitions"};
+  return keeper_.refusal_of(call.parent, {std::move(step)});
+}
+
+void CallRequests::answer_with_step(Offset job, JobStep step, bool saves_step, Called done) {
+  Slice told = encode_steps({step});
+  if (!saves_step) return done({.steps = std::move(told)});
+  keeper_.propose({.job = job, .steps = {std::move(step)}},
+                  [steps = std::move(told), answer_to = std::move(done)](ErrorCode error) mutable {
+                    answer_to({error, {}, error == ErrorCode::kNone ? std::move(steps) : Slice()});
+                  });
 }
 
 // If only the step is committed, the worker repeats its request, and that opens the call.
@@ -166,11 +224,7 @@ void CallRequests::open(partition::Call call, JobStep step, bool saves_step, Cal
   if (call.children.empty()) {
     step.state = StepState::kDone;
     step.value = encode_call_outcome({});
-    return keeper_.propose(
-        {.job = job, .steps = {step}},
-        [steps = encode_steps({step}), answer_to = std::move(done)](ErrorCode error) mutable {
-          answer_to({error, {}, error == ErrorCode::kNone ? std::move(steps) : Slice()});
-        });
+    return answer_with_step(job, std::move(step), true, std::move(done));
   }
   if (saves_step) keeper_.propose({.job = job, .steps = {step}}, nullptr);
   if (log_.is_astray()) return done({ErrorCode::kNotLeaderOrFollower});
@@ -190,6 +244,7 @@ kafka::CallChildrenResponse CallRequests::answer_for(const partition::Call& aske
   if (call == nullptr) return {ErrorCode::kRequestTimedOut};
   if (!has_same_queues(asked, *call)) return refusal_of_changed_call(asked, call->children.size());
   step.value = {};
+  step.contents = {};
   kafka::CallChildrenResponse response{.steps = encode_steps({std::move(step)})};
   if (call->ends_ms != 0 && call->ends_ms <= shard_.clock().due_ms()) return response;
   CallHeader header{

@@ -1,4 +1,4 @@
-// The ends of children, as their leader reads them for a report, and the command that follows the parent's answer.
+// The children's leader uses these functions to read ends for a report, and to finish children after the parent's answer.
 // See docs/design/steps.md.
 #pragma once
 
@@ -15,18 +15,19 @@ namespace kontiki::broker {
 
 class PartitionHost;
 
-// The child has ended. None: its steps cannot be read yet. If a load from the disk helps, `wake_up` follows it.
+// The child must have ended. The result is none if its steps cannot be read yet.
+// If the read waits for the disk, `wake_up` runs after that load.
 std::optional<partition::ChildEnds::End> read_child_end(const PartitionHost& host,
                                                         const partition::Children::Row& child,
                                                         StepsReader& reader, WakeUp& wake_up);
 
-// What a queue keeps of a settled child.
+// These flags say which ends of settled children the queue stores.
 struct KeptEnds {
   bool results = false;
   bool null_results = false;
   bool letters = false;
 };
-// The change finishes the jobs that wait in the window with an end that the queue does not keep. The offsets rise.
+// The returned change finishes the settled children whose ends the queue does not store. The offsets must rise.
 share::Change finishing_of_children(const std::string& group, const share::Window& window,
                                     std::span<const Offset> settled, KeptEnds kept);
 

@@ -36,7 +36,7 @@ std::optional<std::string> key_in(const NewRecord& moved) {
 // The job may have died for another reason, before any worker has missed its steps.
 std::string reason_with_loss(std::string_view reason, std::int32_t lost) {
   if (lost == 0) return std::string(reason);
-  std::string told = reason_of_lost_steps(lost);
+  std::string told = kReasonOfLostSteps;
   if (!reason.empty() && reason != told) told.append("; ").append(reason);
   return told;
 }

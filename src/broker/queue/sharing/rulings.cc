@@ -96,19 +96,20 @@ share::MayLock Rulings::late_verdict_guard(const std::string& group, share::Verd
   };
 }
 
-// Only a dead letter needs the mark. A further try must get the same failure again.
+// A further try must get the same failure of a wait or a call, so only a dead letter marks those. It forgets a saved error.
 void Rulings::note_failed_steps(const std::string& group, const share::Verdicts& verdicts,
                                 const share::Ruled& ruled) {
   if (steps_.is_unused() || group != host_.name().topic) return;
   for (const share::Verdicts::Record& record : verdicts.records) {
+    if (record.failed_steps.empty()) continue;
+    const auto part = std::ranges::lower_bound(ruled.change.parts, record.offset, {}, &share::Part::last);
+    if (part == ruled.change.parts.end() || part->first > record.offset) continue;
     std::vector<StepKey> failed = record.failed_steps;
     std::erase_if(failed, [&](const StepKey& key) {
-      return host_.partition().steps().find(record.offset, key) == nullptr;
+      const partition::StepPlace* place = host_.partition().steps().find(record.offset, key);
+      return place == nullptr || (!part->is_dead() && place->state != StepState::kFailed);
     });
-    if (failed.empty()) continue;
-    const auto part = std::ranges::lower_bound(ruled.change.parts, record.offset, {}, &share::Part::last);
-    if (part != ruled.change.parts.end() && part->first <= record.offset && part->is_dead())
-      steps_.propose({.job = record.offset, .failed = std::move(failed)}, nullptr);
+    if (!failed.empty()) steps_.propose({.job = record.offset, .failed = std::move(failed)}, nullptr);
   }
 }
 

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace kontiki::broker {
@@ -58,6 +59,8 @@ struct ShareAnswer {
   std::optional<std::vector<std::int64_t>> suspects = {};
   // These of a take's jobs have steps. They rise.
   std::vector<std::int64_t> with_steps = {};
+  // These are the encoded steps of some of those jobs.
+  std::vector<std::pair<std::int64_t, Slice>> steps = {};
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
   bool is_over_limit =
       false;                // there are records, and the group may lock no more: see share::Groups::room_of()

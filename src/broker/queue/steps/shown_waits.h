@@ -1,4 +1,4 @@
-// What takes and listings tell of the steps of jobs. Pure.
+// These pure functions add the steps and the waits of jobs to the answers of takes and listings.
 #pragma once
 
 #include "broker/queue/sharing/share_request.h"
@@ -9,12 +9,13 @@
 
 namespace kontiki::broker {
 
-// Tells a take of the queue's own group which of its jobs have steps, and whether any may be a child. Call it after the commit.
+// This function notes which jobs of a take have steps, and whether any may be a child.
+// Call it after the commit, and only for the queue's own group.
 void mark_taken_jobs(const partition::Partition& state, ShareAnswer& answer);
 
 // A wait without an end has a back-off of decades.
 bool is_endless_wait(std::int64_t due_ms, std::int64_t wall_ms);
-// Gives a job that is backing off the reason of its wait, if it waits in a step.
+// A job that waits in a step is backing off. This function replaces that reason by the kind of its wait.
 void tell_wait_in_step(const partition::StepTable& table, Offset job, std::int64_t wall_ms,
                        share::Standing& standing);
 

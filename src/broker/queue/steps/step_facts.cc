@@ -52,16 +52,17 @@ void read_steps_of_jobs(StepsOfJobs walk) {
   walk.done(kafka::ErrorCode::kNone, walk.next);
 }
 
-// Only these two get another value without another state.
+// Only these steps can change without another state.
 bool may_change_in_place(const JobStep& step) {
-  return step.kind == StepKind::kCursor || (step.kind == StepKind::kCall && step.is_open());
+  return step.kind == StepKind::kCursor || step.state == StepState::kFailed ||
+         (step.kind == StepKind::kCall && step.is_open());
 }
 
 bool may_lack(const partition::StepTable& table, Offset job, const JobStep& step) {
   const partition::StepPlace* place = table.find(job, step.key());
   if (place == nullptr) return true;
   if (place->state == StepState::kOpen) return !step.is_open() || may_change_in_place(step);
-  return place->kind == StepKind::kCursor;
+  return place->is_replaceable();
 }
 
 }  // namespace
@@ -86,7 +87,8 @@ void list_jobs_with_steps(const partition::Partition& state, kafka::FactPage& pa
        job = table.next_job(*job + 1)) {
     std::vector<std::uint64_t> entries;
     for (const partition::StepPlace& place : table.places_of(*job)) {
-      entries.insert(entries.end(), {place.entry.value, std::to_underlying(place.state)});
+      entries.insert(entries.end(),
+                     {place.entry.value, std::to_underlying(place.state), place.has_failed ? 1U : 0U});
       bytes += place.value_bytes + kStepFrameBytes;
     }
     page.rows.push_back(
@@ -103,7 +105,7 @@ void read_step_facts(ShardContext& shard, LogId partition, kafka::FactPage page,
   const auto filled = std::make_shared<kafka::FactPage>(std::move(page));
   auto visit = [filled, bytes = std::size_t{0}](std::size_t row, ReadSteps read) mutable {
     // A job whose letter is on its way gets another try in the other cluster.
-    for (JobStep& step : read.steps) step.has_failed = false;
+    for (JobStep& step : read.steps) step.has_failed = step.is_forgotten();
     read.steps.append_range(lost_steps(static_cast<std::size_t>(read.lost)));
     filled->rows[row].text = encode_steps(read.steps);
     bytes += filled->rows[row].text.size();

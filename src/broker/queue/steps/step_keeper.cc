@@ -146,10 +146,22 @@ std::optional<StepRefusal> StepKeeper::refusal_of(Offset job, const JobSteps& st
   return lack_of_room(job, steps, growth);
 }
 
-// Jobs that have begun get a quarter more memory, since only their ends free some.
+bool StepKeeper::has_room_for_call(Offset job) const {
+  const partition::Calls& calls = host_.partition().calls();
+  const auto child = host_.partition().children().child_at(job);
+  const auto depth =
+      static_cast<std::uint8_t>(child ? std::min<int>(child->family.origin.depth + 1, kChildDepthMax) : 1);
+  return calls.bytes_at_depth(depth) < partition::Calls::kReservedBytesOfDepth ||
+         (calls.saved_bytes() < partition::Calls::kSavedBytesMax &&
+          !shard_.state_budget().room_of(host_.id()).is_full());
+}
+
+// Jobs that have begun get a quarter more memory, since only their ends free some. So do calls, because a parent that is
+// refused keeps a worker from the children whose ends would free memory.
 std::optional<StepRefusal> StepKeeper::lack_of_room(Offset job, const JobSteps& steps, Growth growth) const {
   const partition::StepTable& table = host_.partition().steps();
-  const bool has_begun = !table.places_of(job).empty();
+  const bool has_begun =
+      !table.places_of(job).empty() || std::ranges::contains(steps, StepKind::kCall, &JobStep::kind);
   if (growth.steps > 0) {
     const intake::StateRoom room = shard_.state_budget().room_of(host_.id());
     if (has_begun ? !room.takes_tokens : room.is_full())

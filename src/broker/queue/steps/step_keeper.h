@@ -56,6 +56,8 @@ class StepKeeper : SharePart {
   std::size_t bytes_beside(Offset job, StepKey key) const;
   // Tells why the job cannot get these steps: it would pass its limits, or the brokers have no room for now.
   std::optional<StepRefusal> refusal_of(Offset job, const JobSteps& steps) const;
+  // Whether the partition may open a further call of this job.
+  bool has_room_for_call(Offset job) const;
 
  private:
   struct Decision {

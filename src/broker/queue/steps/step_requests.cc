@@ -56,7 +56,7 @@ void StepRequests::save_now(const kafka::SaveStepsRequest& request, ReadSteps re
   if (!keeper_.holds(delivery)) return refuse_without_lock(delivery, request.waits, std::move(done));
   if (host_.partition().children().awaits_steps(delivery.job))
     return done({ErrorCode::kRequestTimedOut, "the job's earlier steps have yet to come from its parent"});
-  if (read.lost > 0) return reject_as_lost(delivery, read.lost, std::move(done));
+  if (read.lost > 0) return reject_as_lost(delivery, std::move(done));
   auto saving = plan_saving(request, std::move(read.steps));
   if (!saving) return done({saving.error().error, std::move(saving.error().message)});
   // A delivery must be able to begin, and the end of a wait takes no further memory.
@@ -74,9 +74,8 @@ void StepRequests::save_now(const kafka::SaveStepsRequest& request, ReadSteps re
 
 Result<StepRequests::Saving, StepRefusal> StepRequests::plan_saving(const kafka::SaveStepsRequest& request,
                                                                     JobSteps stored) const {
-  Saving saving;
-  for (JobStep& step : stored)
-    if (end_if_due(step)) saving.written.push_back(step);
+  std::erase_if(stored, std::mem_fn(&JobStep::is_forgotten));
+  Saving saving{.written = end_due_waits(stored)};
   if (request.steps.empty()) return Saving{std::move(saving.written), std::move(stored)};
 
   std::unordered_map<StepKey, const JobStep*> by_key;
@@ -104,7 +103,9 @@ Result<StepRequests::Saving, StepRefusal> StepRequests::plan_saving(const kafka:
 Result<JobStep, StepRefusal> StepRequests::new_step(const kafka::SaveStepsRequest::Step& sent) const {
   const auto kind = static_cast<StepKind>(sent.kind);
   const std::int64_t now_ms = std::max<std::int64_t>(shard_.clock().wall_ms(), 0);
-  if (!is_wait(kind)) return JobStep{.kind = kind, .name = sent.name, .value = sent.value, .at_ms = now_ms};
+  if (!is_wait(kind))
+    return JobStep{kind, sent.is_error ? StepState::kFailed : StepState::kDone, sent.name, sent.value,
+                   now_ms};
   if (kind == StepKind::kCall)
     return unexpected(StepRefusal{
         ErrorCode::kInvalidRequest,
@@ -124,14 +125,26 @@ Result<JobStep, StepRefusal> StepRequests::new_step(const kafka::SaveStepsReques
                  .ends_ms = sent.wait_ms < 0 ? 0 : now_ms + 1 + sent.wait_ms};
 }
 
-// The due clock is never ahead, so no wait ends early. Only its children end a call.
-bool StepRequests::end_if_due(JobStep& step) const {
-  if (!step.is_open() || step.kind == StepKind::kCall || step.ends_ms == 0) return false;
+// The due clock is never ahead, so no wait ends early. The order of the ends decides a race of waits.
+JobSteps StepRequests::end_due_waits(JobSteps& steps) const {
   const std::int64_t due_ms = shard_.clock().due_ms();
-  if (step.ends_ms > due_ms) return false;
-  step.state = state_after_time(step.kind);
-  step.at_ms = due_ms;
-  return true;
+  const auto due =
+      std::ranges::stable_partition(steps, [&](const JobStep& step) { return !step.is_over_at(due_ms); });
+  std::ranges::stable_sort(due, {}, &JobStep::ends_ms);
+  for (JobStep& step : due) {
+    step.state = state_after_time(step.kind);
+    step.at_ms = due_ms;
+  }
+  return {due.begin(), due.end()};
+}
+
+// The pause grows with the age of the call. So even slow workers get past all such parents, to the children behind them.
+std::optional<std::int64_t> StepRequests::postponement_of(Offset job, const JobStep& step) const {
+  constexpr std::int64_t kPauseMsMin = 1'000, kPauseMsMax = 3'600'000;
+  if (step.kind != StepKind::kCall || !step.is_open() ||
+      host_.partition().calls().find(job, step.key()) != nullptr || keeper_.has_room_for_call(job))
+    return std::nullopt;
+  return std::clamp((shard_.clock().wall_ms() - step.at_ms) / 2, kPauseMsMin, kPauseMsMax);
 }
 
 // If only the first of the two commands is committed, the worker still holds the job, and repeats its request.
@@ -140,13 +153,16 @@ void StepRequests::give_back(const JobDelivery& delivery, Saving saving, Saved d
   const std::int64_t due_ms = shard_.clock().due_ms();
   std::int64_t wait_ms = share::kWaitMsMax;
   for (const JobStep& step : saving.told) {
-    save.awaited.push_back(step.key());
+    if (const auto pause_ms = postponement_of(delivery.job, step))
+      wait_ms = std::min(wait_ms, *pause_ms);
+    else
+      save.awaited.push_back(step.key());
     if (!step.is_open())
       wait_ms = 0;
     else if (step.ends_ms != 0)
       wait_ms = std::min(wait_ms, std::max<std::int64_t>(step.ends_ms - due_ms, 0) + kWaitMarginMs);
   }
-  keeper_.propose(std::move(save), nullptr);
+  if (!save.awaited.empty()) keeper_.propose(std::move(save), nullptr);
   if (!log_.may_propose()) return done({ErrorCode::kRequestTimedOut});
   share::Verdicts verdict = verdict_on(delivery, share::VerdictKind::kGiveBack);
   verdict.ms = wait_ms;
@@ -171,14 +187,14 @@ void StepRequests::refuse_without_lock(const JobDelivery& delivery, bool waits, 
       });
 }
 
-void StepRequests::reject_as_lost(const JobDelivery& delivery, std::int32_t lost, Saved done) {
+void StepRequests::reject_as_lost(const JobDelivery& delivery, Saved done) {
   share::Verdicts verdict = verdict_on(delivery, share::VerdictKind::kReject);
-  verdict.records.front().reason = reason_of_lost_steps(lost);
+  verdict.records.front().reason = kReasonOfLostSteps;
   rulings_.rule_now(
       host_.name().topic, verdict,
-      [lost, answer_to = std::move(done)](ErrorCode error, const std::vector<share::Ruling>&) mutable {
+      [answer_to = std::move(done)](ErrorCode error, const std::vector<share::Ruling>&) mutable {
         if (error != ErrorCode::kNone) return answer_to({error});
-        answer_to({ErrorCode::kResourceNotFound, reason_of_lost_steps(lost)});
+        answer_to({ErrorCode::kResourceNotFound, kReasonOfLostSteps});
       });
 }
 

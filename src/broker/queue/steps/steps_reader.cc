@@ -3,8 +3,6 @@
 #include "broker/replicas/partition_host.h"
 #include "partition/command.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -21,11 +19,6 @@ JobSteps steps_in_entry(const std::optional<Entry>& entry, Offset job) {
 }
 
 }  // namespace
-
-std::string reason_of_lost_steps(std::int32_t lost) {
-  return fmt::format("the brokers have lost {} of the job's saved steps, and a redrive runs those again",
-                     lost);
-}
 
 ReadSteps StepsReader::read(const PartitionHost& host, Offset job, std::span<const StepKey> keys,
                             WakeUp* wake_up) {

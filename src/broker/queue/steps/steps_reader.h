@@ -13,7 +13,6 @@
 #include <map>
 #include <optional>
 #include <span>
-#include <string>
 
 namespace kontiki::broker {
 
@@ -24,7 +23,7 @@ struct ReadSteps {
   std::optional<ReadPlace> pending = {};
   // An entry cannot be read for now.
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  // They come in the order of their first saving.
+  // The ended ones come in the order of their ends.
   JobSteps steps = {};
   // No broker has the entries of so many further steps.
   std::int32_t lost = 0;
@@ -33,7 +32,8 @@ struct ReadSteps {
 };
 
 // The dead letter of a job with lost steps has this reason.
-std::string reason_of_lost_steps(std::int32_t lost);
+inline constexpr const char* kReasonOfLostSteps =
+    "the brokers may have lost steps or signals of the job, and a redrive runs such steps again";
 
 class StepsReader {
  public:
