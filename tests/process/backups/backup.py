@@ -66,7 +66,7 @@ class Backup(CommandTest):
         self.fails(f"restore {self.home}/saved --topic payroll --as old --dry-run", 0, "would get 2 ACLs")
         self.do(f"restore {self.home}/saved --topic payroll --as open --without-rules")
         self.assertEqual(self.ask("acl list"), rules)
-        self.do(f"restore {self.home}/saved --topic payroll --as old")
+        self.assertIn("and 2 rules", self.do(f"restore {self.home}/saved --topic payroll --as old"))
         self.log_in("bob", "builder")
         for topic in "old", "dlq.old":
             self.fails(f"consume {topic} -e", REFUSED, "AUTHORIZATION_FAILED")

@@ -80,11 +80,11 @@ class Queues(BackupTest):
         self.do("topic delete --force jobs")
         self.do("topic create jobs")
         self.send("jobs", {"value": "payment", "timestamp_ms": int(time.time() - 3600) * 1000})
-        self.fails("dlq redrive dlq.jobs", NOT_FOUND, "an earlier topic named 'jobs'")
+        self.fails("dlq redrive dlq.jobs", REFUSED, "an earlier topic named 'jobs'")
         self.assertIn("an earlier topic", self.do("dlq show dlq.jobs"))
         self.move()
         self.fails(f"restore {self.saved}", 0, "1 dead letter without content whose original is not restored")
-        self.fails("dlq redrive dlq.jobs", NOT_FOUND, "an earlier topic named 'jobs'")
+        self.fails("dlq redrive dlq.jobs", REFUSED, "an earlier topic named 'jobs'")
         self.assertEqual(self.values("jobs"), ["payment"])
 
     def test_letters_without_an_id_in_a_backup_of_format_1(self):
@@ -98,9 +98,7 @@ class Queues(BackupTest):
             del topic["topic_id"], topic["only_waiting"]
         (self.saved / "cluster.json").write_text(json.dumps({**manifest, "version": 1}))
         self.fails(f"restore {self.saved}", 0, "2 dead letters without content")
-        self.fails("dlq redrive dlq", NOT_FOUND, "offset 1 of partition 0")
-        self.do("dlq drop dlq -n 1")
-        self.fails("dlq redrive dlq", NOT_FOUND, "offset 2 of partition 0")
+        self.fails("dlq redrive dlq", REFUSED, "2 letters stay")
         self.assertEqual(self.values("jobs"), ["a", "b", "c", "a"])
 
     def test_only_waiting_messages_return_and_keep_their_time(self):

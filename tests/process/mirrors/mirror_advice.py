@@ -24,8 +24,9 @@ class MirrorAdvice(MirrorTest):
         said = self.attempt("mirror status old")[1]
         self.assertIn("with trouble: 2 of 3 topics", said)
         self.assertIn("a, b: This cluster has", said)
-        advised, = re.findall(r"--exclude '(.*?)'", said)
-        self.do("mirror alter old --exclude", advised.replace("TOPIC", "a|b"))
+        advised, = re.findall(r"kontiki mirror alter old --exclude '(.*?)'", said)
+        self.assertEqual(advised, "tmp.*|a|b")
+        self.do("mirror alter old --exclude", advised)
         code, _, refusal = self.attempt("mirror promote old --topics order")
         self.assertEqual(code, REFUSED)
         self.assertNotIn("forced", refusal)

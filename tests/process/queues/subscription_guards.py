@@ -3,7 +3,7 @@ import threading
 import unittest
 
 from _cluster import HANG_SECONDS, wait_until
-from _commands import NOT_FOUND, REFUSED, CommandTest
+from _commands import REFUSED, CommandTest
 from _http import Http
 from _metrics import series
 
@@ -183,7 +183,7 @@ class Failures(SubscriptionTest):
         first = {"ranges": [{"partition": 0, "first": 1, "last": 1}]}
         self.assertIn("audit", self.http.post(f"/api/topics/dlq.{BILLING}/dead-letters/redrive", first)["warning"])
         self.assertIn("has dead letters", self.stderr_of(f"group delete --force {BILLING}"))
-        self.fails(f"dlq redrive dlq.{BILLING}", NOT_FOUND, "nobody would get it")
+        self.fails(f"dlq redrive dlq.{BILLING}", REFUSED, "nobody would get it")
         self.subscribe("invoicing", start="latest")
         self.do(f"dlq redrive dlq.{BILLING} --to orders")
         self.assertEqual(self.drain("orders.invoicing"), ["c"])

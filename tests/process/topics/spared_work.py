@@ -63,7 +63,7 @@ class SparedWork(CommandTest):
                    lambda: "in 'dlq.invoices' (open dead letters: 3)" in self.attempt("topic delete invoices")[2])
         self.assertEqual(self.http.ask("DELETE", "/api/topics/invoices")[0], 409)
         self.do("topic delete invoices --force")
-        self.fails("dlq redrive dlq.invoices", NOT_FOUND, "again, or name another one with --to")
+        self.fails("dlq redrive dlq.invoices", REFUSED, "again, or name another one with --to")
 
     def test_a_user_is_not_said_to_need_a_login_on_an_open_broker(self):
         self.assertIn("to brokers that run with --users", self.do("user add bob", stdin="wonderland\n"))

@@ -51,6 +51,20 @@ TEST(QueuePeriods, PercentilesAreWithinASixteenth) {
   }
 }
 
+TEST(QueuePeriods, ANewQueueHasNoJobsAtTheStartOfItsFirstPeriodInEachSpan) {
+  constexpr std::int64_t kNowMs = 1000 * kPeriodHourMs + 20 * 60'000 + 30'000;
+  QueuePeriods periods;
+  periods.begin(numbered_queue(1), kNowMs);
+  periods.add(numbered_queue(1), kNowMs, {.sample = QueueSample{.time_ms = kNowMs + 30'000}});
+  for (const HistorySpan& span : kHistorySpans) {
+    std::vector<std::int64_t> times_ms;
+    periods.visit(numbered_queue(1), span, kNowMs, [&](std::int64_t, const QueuePeriod& one) {
+      times_ms.push_back(one.sample.value().time_ms);
+    });
+    EXPECT_EQ(times_ms, (std::vector<std::int64_t>{kNowMs - kNowMs % span.period_ms, kNowMs + 30'000}));
+  }
+}
+
 TEST(QueuePeriods, AWeekHasGapsAndReusesItsFiles) {
   QueuePeriods periods, loaded;
   for (const int hour : {1000, 1001, 1100, 1100, 1169})
