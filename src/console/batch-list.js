@@ -46,7 +46,7 @@ export class BatchList {
   /** The text of the tab's count. It is null while the queue needs no such tab. @type {string | null} */
   amount = null;
   /** The cursors of the pages after the first, up to the one that is shown. @type {string[]} */
-  #cursors = [];
+  cursors = [];
   /** It is null while it loads. @type {Batches | ApiError | null} */
   #found = null;
   /** @type {Queue | null} */
@@ -118,7 +118,7 @@ export class BatchList {
 
   /** @param {string} queue @param {AbortSignal} signal @returns {Promise<Batches | ApiError>} */
   async #fetch(queue, signal) {
-    if (this.wanted === "") return this.#page(queue, { limit: ROWS, cursor: this.#cursors.at(-1) }, signal);
+    if (this.wanted === "") return this.#page(queue, { limit: ROWS, cursor: this.cursors.at(-1) }, signal);
     const found = await findBatch(queue, this.wanted, signal);
     return found instanceof ApiError ? found : { batches: found ? [found] : [], cursor: null };
   }
@@ -126,7 +126,7 @@ export class BatchList {
   /** @param {SubmitEvent} event */
   #find(event) {
     event.preventDefault();
-    this.#lookFor(this.#input.value);
+    this.#lookFor(this.#input.value.trim());
   }
 
   /** @param {string} wanted */
@@ -139,13 +139,13 @@ export class BatchList {
 
   /** The old page stays until the new one has come, so its buttons keep the focus. @param {string[]} cursors */
   #turnTo(cursors) {
-    this.#cursors = cursors;
+    this.cursors = cursors;
     this.#reload();
   }
 
   /** @param {Queue} queue */
   #emptyWords(queue) {
-    if (this.wanted === "") return this.#cursors.length > 0 ? "This page has no batches." : firstSteps(queue);
+    if (this.wanted === "") return this.cursors.length > 0 ? "This page has no batches." : firstSteps(queue);
     return [
       ["No batch is called ", h("code", {}, named(this.wanted)), ". "],
       "The queue forgets a batch some time after its jobs have ended. ",
@@ -168,7 +168,7 @@ export class BatchList {
     update(
       this.#body,
       rows.length > 0 ? h("ul", { class: "card" }, rows) : h("p", { class: "card empty" }, this.#emptyWords(queue)),
-      cursorPager(this.#cursors, found.cursor, (cursors) => this.#turnTo(cursors)),
+      cursorPager(this.cursors, found.cursor, (cursors) => this.#turnTo(cursors)),
     );
   }
 }

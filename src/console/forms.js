@@ -6,9 +6,14 @@ import { actions, button, notice } from "./widgets.js";
 /** @import {Child, Props} from "./dom.js" */
 /** The text of each field by its name. A box that is not ticked is missing. @typedef {Record<string, string>} Values */
 
+// These fields take a name or an id, which people paste with blanks around it. In keys and data each blank counts.
+const NAMES = /^(name|job_name|typed|id|batch|after|queue|topic|user|host|from|zone|pattern|exclude)$/;
+
 /** @param {HTMLFormElement} form @returns {Values} */
 export function valuesOf(form) {
-  return Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+  return Object.fromEntries(
+    [...new FormData(form)].map(([name, value]) => [name, NAMES.test(name) ? String(value).trim() : String(value)]),
+  );
 }
 
 /** @param {string} label @param {HTMLElement} control */

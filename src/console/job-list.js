@@ -113,7 +113,7 @@ export class JobList {
   /** @type {JobChange[]} */
   changes = [];
   /** The cursors of the pages after the first, up to the one that is shown. @type {Place[]} */
-  #cursors = [];
+  cursors = [];
   /** Null while it loads. @type {JobPage | ApiError | null} */
   #found = null;
   /** A page with a selection is not loaded again, so its rows stay under the pointer. @type {Set<Job>} */
@@ -176,7 +176,7 @@ export class JobList {
     if (filter !== this.filter) replace(this.#form, filterForm(filter, this.#filterBy));
     if (filterQuery(filter) !== filterQuery(this.filter)) this.#found = null;
     this.filter = filter;
-    this.#cursors = cursors;
+    this.cursors = cursors;
     this.#isTurning = true;
     this.#selected.clear();
     this.#draw();
@@ -187,7 +187,7 @@ export class JobList {
     if (this.#selected.size > 0 || (this.#found instanceof ApiError && this.#found.status === 403)) return;
     // A search reads many jobs, so a poll does not repeat it.
     if (this.#isSearch && !this.#isTurning && !(this.#found instanceof ApiError)) return;
-    const found = await refusable(fetchPage(this.#name, this.filter, this.#cursors.at(-1), signal));
+    const found = await refusable(fetchPage(this.#name, this.filter, this.cursors.at(-1), signal));
     if (signal.aborted || (this.#selected.size > 0 && !this.#isTurning)) return;
     this.#selected.clear();
     this.#found = found;
@@ -274,7 +274,7 @@ export class JobList {
       this.turnTo(this.filter, to);
       this.#reload(false);
     };
-    return cursorPager(this.#cursors, next, turn, this.#isSearch ? "Search further" : "Next");
+    return cursorPager(this.cursors, next, turn, this.#isSearch ? "Search further" : "Next");
   }
 
   /** @param {Queue} queue */
@@ -312,7 +312,7 @@ export class JobList {
     );
     if (found instanceof ApiError) return update(this.#body, notice("plain", found.message));
     if (!found || !queue) return update(this.#body, h("p", { class: "card empty loading" }, "Loading…"));
-    const isWhole = this.#cursors.length === 0 && found.next === null;
+    const isWhole = this.cursors.length === 0 && found.next === null;
     const empty = `${isWhole ? "The queue" : "This page"} has no ${isNarrowed(this.filter) || this.state === "any" ? "such" : this.state} jobs.`;
     const reach = `Searched ${plural(found.searched, "job")}${found.next ? " so far" : ", to the end of the list"}.`;
     update(

@@ -35,48 +35,29 @@ export function cursorPager(cursors, next, turn, nextText = "Next") {
  * @param {Page} page @param {string | null} filterLabel null for a list without a filter @param {Load} load
  */
 export function pagedList(page, filterLabel, load) {
-  const slice = { filter: page.query.get("filter") ?? "", skip: 0, limit: ROWS, sort: page.query.get("sort") ?? "" };
+  const kept = (/** @type {string} */ name) => page.query.get(name) ?? "";
+  const skip = /^\d{1,9}$/.test(kept("skip")) ? Number(kept("skip")) : 0;
+  const slice = { filter: kept("filter"), skip, limit: ROWS, sort: kept("sort") };
   /** The address keeps the change. @param {Partial<Slice>} change */
   const choose = (change) => {
-    Object.assign(slice, change, { skip: 0 });
-    page.remember({ ...Object.fromEntries(page.query), filter: slice.filter, sort: slice.sort });
+    const { filter, sort, skip } = Object.assign(slice, { skip: 0 }, change);
+    page.remember({ ...Object.fromEntries(page.query), filter, sort, skip: skip || null });
     refresh();
   };
   const body = h("div", { class: "stack" }, h("p", { class: "card empty loading" }, "Loading…"));
 
-  /** @param {string} text @param {number} skip @param {boolean} disabled */
-  const turn = (text, skip, disabled) =>
-    h(
-      "button",
-      {
-        type: "button",
-        class: "small",
-        disabled,
-        onclick: () => {
-          slice.skip = skip;
-          refresh();
-        },
-      },
-      text,
-    );
-
   const refresh = page.poll(async (signal) => {
     const { total, content } = await load(slice, signal, { by: slice.sort, choose: (sort) => choose({ sort }) });
     const { skip } = slice;
-    if (skip > 0 && skip >= total) {
-      // the list has shrunk
-      slice.skip = 0;
-      refresh();
-      return;
-    }
+    if (skip > 0 && skip >= total) return choose({}); // the list has shrunk
     update(
       body,
       content,
       total > ROWS &&
         actions(
           muted(`${count(skip + 1)} to ${count(Math.min(skip + ROWS, total))} of ${count(total)}`),
-          turn("Previous", skip - ROWS, skip === 0),
-          turn("Next", skip + ROWS, skip + ROWS >= total),
+          turnButton("Previous", skip === 0, () => choose({ skip: Math.max(skip - ROWS, 0) })),
+          turnButton("Next", skip + ROWS >= total, () => choose({ skip: skip + ROWS })),
         ),
     );
   });
@@ -93,7 +74,7 @@ export function pagedList(page, filterLabel, load) {
       "aria-keyshortcuts": "/",
       oninput: (/** @type {{target: HTMLInputElement}} */ { target }) => {
         clearTimeout(typing);
-        typing = window.setTimeout(() => choose({ filter: target.value }), TYPING_MS);
+        typing = window.setTimeout(() => choose({ filter: target.value.trim() }), TYPING_MS);
       },
     });
   return { element: h("div", { class: "stack" }, filter, body), refresh };

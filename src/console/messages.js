@@ -5,7 +5,6 @@ import { saveMessages } from "./downloads.js";
 import { bytes, count, plural } from "./format.js";
 import { apiTime, field, input, onlyFor, select, timeInput, valuesOf } from "./forms.js";
 import { messageTable } from "./message-view.js";
-import { explain, showFailure } from "./page.js";
 import { sendMessage } from "./send-message.js";
 import { actions, badge, button, changeButton } from "./widgets.js";
 
@@ -134,12 +133,12 @@ class Messages {
     this.#running.abort();
     this.#running = new AbortController();
     const signal = AbortSignal.any([this.page.signal, this.#running.signal]);
-    showFailure(null);
+    this.page.report(null);
     try {
       await work(signal);
     } catch (error) {
       if (signal.aborted) return;
-      showFailure(explain(error));
+      this.page.report(error);
       this.#stop();
     }
   }

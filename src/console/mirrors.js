@@ -29,15 +29,20 @@ const mirrorPath = (name) => `api/mirrors/${encodeURIComponent(name)}`;
 /** @param {number | null} ms */
 const ago = (ms) => (ms === null ? duration(ms) : `${duration(ms)} ago`);
 
+/** @param {Mirror} [old] */
+const sourceFields = (old) => [
+  field("Brokers of the source", input("from", { required: true, placeholder: "kafka1:9092", value: old?.from })),
+  field("Topics, as a regular expression", input("pattern", { placeholder: "all", value: old?.topic_pattern })),
+  field("Leave out", input("exclude", { placeholder: "none", value: old?.exclude_pattern })),
+];
+
 /** @param {() => void} done */
 function createMirror(done) {
   ask({
     title: "Create a mirror",
     fields: [
       field("Name", input("name", { required: true })),
-      field("Brokers of the source", input("from", { required: true, placeholder: "kafka1:9092" })),
-      field("Topics, as a regular expression", input("pattern", { placeholder: "all" })),
-      field("Leave out", input("exclude", { placeholder: "none" })),
+      ...sourceFields(),
       muted("For a source with TLS or a login, use ", h("code", {}, "kontiki mirror create --from-config"), "."),
     ],
     action: "Create",
@@ -46,6 +51,26 @@ function createMirror(done) {
       const patterns = { topic_pattern: pattern || undefined, exclude_pattern: exclude || undefined };
       await send("POST", "api/mirrors", { name, from, ...patterns });
       return `The mirror ${name} is created.`;
+    },
+    done,
+  });
+}
+
+/** It sends only the changed fields, so that it undoes nobody else's change. @param {Mirror} old @param {() => void} done */
+function changeMirror(old, done) {
+  const changed = (/** @type {string} */ value, /** @type {string | null} */ before) =>
+    value === (before ?? "") ? undefined : value || null;
+  ask({
+    title: ["Change ", named(old.name)],
+    fields: [...sourceFields(old), muted("A copy that exists goes on until it is promoted or deleted.")],
+    action: "Save",
+    change: async ({ from, pattern, exclude }) => {
+      await send("PATCH", mirrorPath(old.name), {
+        from: changed(from, old.from),
+        topic_pattern: changed(pattern, old.topic_pattern),
+        exclude_pattern: changed(exclude, old.exclude_pattern),
+      });
+      return `The mirror ${old.name} is changed.`;
     },
     done,
   });
@@ -93,11 +118,12 @@ function promoteMirror(name, done) {
   });
 }
 
-/** @param {string} name */
-function deleteMirror(name) {
+/** @param {Mirror} mirror */
+function deleteMirror({ name, state }) {
+  const copies = "A mirror cannot be deleted while it has read-only copies. Promote it first, or delete the copies.";
   ask({
     title: ["Delete ", named(name)],
-    fields: [h("p", {}, "Its topics stay.")],
+    fields: [h("p", {}, "Its topics stay."), state !== "promoted" && muted(copies)],
     action: "Delete",
     destroys: true,
     change: async () => {
@@ -147,22 +173,25 @@ function summary({ state, reason, from, topic_count, lag, lag_ms, last_contact_m
 /** @param {Page} page @param {string} name */
 function showMirror(page, name) {
   const [head, overview] = [h("div"), h("div", { class: "stack" })];
-  /** @param {boolean} isPromoted */
-  const showHead = (isPromoted) =>
+  /** @param {Mirror} [mirror] */
+  const showHead = (mirror) =>
     update(
       head,
       heading(
         name,
         ["#/mirrors", "Mirrors"],
-        isPromoted
-          ? changeButton("change-mirrors", "Delete", () => deleteMirror(name), "danger")
-          : changeButton("change-mirrors", "Promote", () => promoteMirror(name, list.refresh), "primary"),
+        mirror &&
+          mirror.state !== "promoted" && [
+            changeButton("change-mirrors", "Promote", () => promoteMirror(name, list.refresh), "primary"),
+            changeButton("change-mirrors", "Change", () => changeMirror(mirror, list.refresh)),
+          ],
+        mirror && changeButton("change-mirrors", "Delete", () => deleteMirror(mirror), "danger"),
       ),
     );
   const list = pagedList(page, "Filter topics", async (slice, signal, order) => {
     /** @type {MirrorWithTopics} */
     const mirror = await get(mirrorPath(name), slice, signal);
-    showHead(mirror.state === "promoted");
+    showHead(mirror);
     update(overview, summary(mirror));
     return {
       total: mirror.total,
@@ -190,7 +219,7 @@ function showMirror(page, name) {
       ],
     };
   });
-  showHead(false);
+  showHead();
   replace(page.root, head, overview, list.element);
 }
 

@@ -6,7 +6,7 @@ import { SIZE_UNITS, UNKNOWN, bytes, count, duration, plural, rounded } from "./
 import { REDRIVE_PREFIX } from "./groups.js";
 import { JobChart } from "./job-chart.js";
 import { routes } from "./page.js";
-import { queueProblems } from "./queue-problems.js";
+import { PAGE_MAX, queueProblems } from "./queue-problems.js";
 import { subscriptionProblems } from "./subscriptions.js";
 import { badge, bar, figures, heading, link, muted, named, notice, section, table } from "./widgets.js";
 
@@ -83,35 +83,28 @@ class Traffic {
 }
 
 /**
- * Warns of the groups without members that are far behind. Queues and subscriptions have notices of their own.
- * @param {Groups["groups"]} idle the worst first
+ * Warns of the groups that are far behind. Queues and subscriptions have notices of their own.
+ * @param {Groups["groups"]} groups the worst first
  */
-function groupProblems(idle) {
-  const far = idle.filter(
+function groupProblems(groups) {
+  const far = groups.filter(
     ({ name, queue, subscription, lag_ms }) =>
       (lag_ms ?? 0) >= FAR_BEHIND_MS && !queue && !subscription && !name.startsWith(REDRIVE_PREFIX),
   );
-  const first = far
-    .slice(0, NAMED_GROUPS_MAX)
-    .map(({ name, workers, lag_ms, lag_messages }) =>
-      notice(
-        "warn",
-        h(
-          "strong",
-          {},
-          "The group ",
-          link(routes.group(name), name),
-          ` ${workers ? "is" : "has no members, and is"} ${duration(lag_ms)} behind.`,
-        ),
-        ` It has ${plural(lag_messages ?? 0, "message")} to read. `,
-        workers ? "Start more workers, unless it is catching up." : "Start its consumers, or delete the group.",
-      ),
+  const first = far.slice(0, NAMED_GROUPS_MAX).map(({ name, member_count, workers, lag_ms, lag_messages }) => {
+    const readers = workers ? "workers" : member_count > 0 && "consumers";
+    const what = ` ${readers ? "is" : "has no members, and is"} ${duration(lag_ms)} behind.`;
+    return notice(
+      "warn",
+      h("strong", {}, "The group ", link(routes.group(name), name), what),
+      ` It has ${plural(lag_messages ?? 0, "message")} to read. `,
+      readers
+        ? `Unless it is catching up, check its ${readers}, or start more.`
+        : "Start its consumers, or delete the group.",
     );
+  });
   if (far.length <= NAMED_GROUPS_MAX) return first;
-  return [
-    ...first,
-    notice("warn", link("#/consumers?sort=-lag_ms", "More groups"), " without members are far behind."),
-  ];
+  return [...first, notice("warn", link("#/consumers?sort=-lag_ms", "More groups"), " are far behind.")];
 }
 
 /**
@@ -323,7 +316,7 @@ export function show(page) {
     isAskingGroups = true;
     try {
       /** @type {Groups} */
-      const { groups } = await get("api/groups", { without_members: true, sort: "-lag_ms" }, page.signal);
+      const { groups } = await get("api/groups", { sort: "-lag_ms", limit: PAGE_MAX }, page.signal);
       known.groups = groupProblems(groups);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;

@@ -77,6 +77,12 @@ export class Page {
     if (!this.signal.aborted) history.replaceState(null, "", withQuery(this.base, query));
   }
 
+  /** Shows a failure, or removes it for null. Something that does not exist has no buttons. @param {unknown} error */
+  report(error) {
+    showFailure(error === null ? null : explain(error));
+    this.root.classList.toggle("missing", error instanceof ApiError && error.status === 404);
+  }
+
   /**
    * Runs `load` now, and 5 s after each run while the tab is visible. A failure leaves the last data on the page.
    * @param {(signal: AbortSignal) => Promise<void>} load
@@ -95,10 +101,10 @@ export class Page {
       if (isDue || signal.aborted) return;
       const failure = await load(signal).then(
         () => null,
-        (error) => (signal.aborted ? null : explain(error)),
+        (error) => error,
       );
       if (signal.aborted) return;
-      showFailure(failure);
+      this.report(failure);
       this.root.classList.toggle("stale", failure !== null);
       timer = window.setTimeout(run, POLL_MS);
     };

@@ -104,8 +104,10 @@ export class Course {
   /** @param {QueueHistory} history */
   #drawCharts({ samples, periods, start_ms, end_ms, period_ms }) {
     const isHour = this.span === null;
-    const polls = isHour ? this.#polls : [];
-    const isEarlier = (/** @type {Point} */ [time]) => time < (polls[0]?.time_ms ?? Infinity);
+    // In the day and the week, the last poll stands for the period that is under way.
+    const polls = isHour ? this.#polls : this.#polls.slice(-1).map((one) => ({ ...one, time_ms: end_ms }));
+    const sinceMs = isHour ? polls[0].time_ms : end_ms - (end_ms % period_ms) + 1;
+    const isEarlier = (/** @type {Point} */ [time]) => time < sinceMs;
     const counts = (/** @type {keyof QueueSample & keyof Queue} */ key) =>
       samples
         .map(/** @returns {Point} */ (one) => [one.time_ms, one[key]])

@@ -190,7 +190,8 @@ export function show(page) {
   const summary = h("div", { class: "stack" });
   const remember = () => {
     const shown = batches.isOpen ? { tab: "batches", batch: batches.wanted || undefined } : list.filter;
-    history.replaceState(null, "", `${page.base}?${filterQuery({ ...shown, span: course.span })}`);
+    // The cursors are too long for an address. The browser keeps them for its Back button.
+    history.replaceState((batches.isOpen ? batches : list).cursors, "", `${page.base}?${filterQuery({ ...shown, span: course.span })}`);
   };
   const turn = () => {
     remember();
@@ -200,13 +201,14 @@ export function show(page) {
   const course = new Course(page.query.get("span"), turn);
   const batches = new BatchList(page.query, turn);
   const [reasons, errors, keys] = [new SlowPart(), new SlowPart(), new SlowPart()];
-  const reload = (hasChanged = true) => {
-    if (hasChanged) for (const part of [reasons, errors, keys]) part.expire();
+  const reload = () => {
+    for (const part of [reasons, errors, keys]) part.expire();
     refresh();
   };
-  const list = new JobList(name, reload, (filter) => choose(filter));
+  const list = new JobList(name, (hasChanged) => (hasChanged ? reload() : turn()), (filter) => choose(filter));
   let asked = askedFilter(page.query);
-  if (asked) list.turnTo(asked);
+  if (asked) list.turnTo(asked, history.state ?? []);
+  if (batches.isOpen) batches.cursors = history.state ?? [];
   /** The last answers. @type {{queue: Queue, stats: QueueStats | null} | null} */
   let known = null;
 
