@@ -67,7 +67,7 @@ test_packages=(
     flake8 mypy shellcheck lintian
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     postgresql  # of the tests with Django
-    chromium python3-jsonschema  # of tests/console
+    chromium python3-jsonschema nginx  # of tests/console
 )
 bench_packages=(
     python3-matplotlib

@@ -18,10 +18,12 @@ storage:
 
 # Keys of docs/reference/settings.md, such as `default-retention: 30d`. A change restarts the brokers one by one.
 # For backups, set `backup-to: s3://NAME/PREFIX`, and give the keys by `env` or `serviceAccount`.
+# For single sign-on to the console, set the `oauth-*` keys of docs/run/console-sign-on.md, and put the client's secret into `secretName`.
 settings: {}
 
-# An existing Secret with certificates or users. Its files appear in /etc/kontiki-secret. If clients need TLS or a login,
-# add client.conf for the jobs that scale down or back up, and for a seed with a new volume, which looks for its cluster.
+# An existing Secret with certificates, users or the console's client secret. Its files appear in /etc/kontiki-secret.
+# If clients need TLS or a login, add client.conf for the jobs that scale down or back up, and for a seed with a new volume,
+# which looks for its cluster.
 secretName: ""
 
 # Raise the limit of memory together with its request. A ResourceQuota on limits.cpu also needs a limit of cpu.

@@ -31,6 +31,12 @@ export class ApiError extends Error {
   }
 }
 
+/** An ended login brings up the form, whichever request has met it. @param {number} status @param {string} message */
+function refusal(status, message) {
+  if (status === 401) dispatchEvent(new Event("session-lost"));
+  return new ApiError(status, message);
+}
+
 /** Leaves out what is empty. @param {string} path @param {Query} query */
 export function withQuery(path, query = {}) {
   const pairs = Object.entries(query).flatMap(([name, value]) =>
@@ -63,7 +69,7 @@ async function request(method, url, body, signal) {
   });
   if (answer.ok) return answer;
   const isOurs = answer.headers.get("Content-Type")?.includes("json"); // a proxy in between answers with HTML
-  throw new ApiError(
+  throw refusal(
     answer.status,
     (isOurs && (await answer.json()).message) || `The request failed with status ${answer.status}.`,
   );
@@ -140,6 +146,6 @@ export async function follow(topic, partition, signal, receive) {
     const parsed = lines.filter((line) => line.trim() !== "").map((line) => JSON.parse(line));
     const failure = parsed.find((one) => "error_code" in one);
     receive(parsed.filter((one) => one !== failure));
-    if (failure) throw new ApiError(0, failure.message);
+    if (failure) throw refusal(Math.floor(failure.error_code / 100), failure.message);
   }
 }

@@ -28,9 +28,12 @@ const SECTIONS = new Map([
   ["connect", { title: "Connect", list: () => import("./connect.js") }],
 ]);
 const THEMES = ["auto", "light", "dark"];
+const ACCESS_MS = 5000;
 
 /** @type {Page | null} */
 let current = null;
+/** A sentence for the login page. @type {string | null} */
+let loginNote = null;
 
 const mustLogIn = () => session.needs_login && session.user === null;
 
@@ -41,7 +44,7 @@ function useTheme(theme) {
     byId("account"),
     session.read_only && badge("warn", "Read only"),
     session.version !== "" && muted(`Broker ${session.broker} · ${session.version}`),
-    session.user !== null && named(session.user),
+    session.user !== null && named(session.name ?? session.user),
     h(
       "div",
       { class: "actions" },
@@ -78,6 +81,31 @@ function rightsOnPage({ path, query, signal }) {
   return rightsOn(path[0] === "consumers" ? { group: query.get("name") } : { topic: path[1] }, signal);
 }
 
+/**
+ * The command that a user without any right needs, or null. Without an answer it stays as it was.
+ * @param {Page} page @param {string | null} before @returns {Promise<string | null>}
+ */
+async function missingGrant({ signal }, before) {
+  if (session.user === null || signal.aborted) return before;
+  return get("api/rights", {}, signal).then(
+    ({ grant }) => grant,
+    () => before,
+  );
+}
+
+/**
+ * Notices an ended login, and the first or last right, also on a page that asks for nothing.
+ * @param {Page} page @param {string | null} grant
+ */
+function watchAccess(page, grant) {
+  setTimeout(async () => {
+    const now = document.hidden ? grant : await missingGrant(page, grant);
+    if (page.signal.aborted) return;
+    if (now === grant) watchAccess(page, grant);
+    else route();
+  }, ACCESS_MS);
+}
+
 async function route() {
   current?.end();
   for (const dialog of document.querySelectorAll("dialog")) dialog.close();
@@ -92,13 +120,20 @@ async function route() {
       ),
   );
 
-  const [module, may] = await Promise.all([mustLogIn() ? import("./login.js") : moduleOf(page), rightsOnPage(page)]);
+  const [module, may, grant] = await Promise.all([moduleOf(page), rightsOnPage(page), missingGrant(page, null)]);
+  const gate = mustLogIn() || grant !== null ? await import("./login.js") : null;
   if (page.signal.aborted) return;
   rights.may = may;
   replace(byId("content"), page.root);
-  if (module) module.show(page);
+  if (gate && grant !== null) gate.showNoRights(page, grant);
+  else if (gate) gate.show(page, loginNote);
+  else if (module) module.show(page);
   else replace(page.root, heading("This page does not exist", null));
   document.title = `${page.root.querySelector("h1")?.textContent} · Kontiki`;
+  if (session.user !== null) {
+    loginNote = null;
+    watchAccess(page, grant);
+  }
   scrollTo(0, 0);
   if (!isFirst && !mustLogIn()) focusHeading();
 }
@@ -112,6 +147,14 @@ async function start() {
   await route();
 }
 
+/** The broker's reason, if it has sent the browser back from a single sign-on that has failed. */
+function takeRefusal() {
+  if (location.search !== "?refused") return null;
+  history.replaceState(null, "", location.pathname + location.hash);
+  const reason = new URLSearchParams(document.cookie.replaceAll("; ", "&")).get("kontiki-refusal");
+  return `The sign-in has failed: ${reason ?? "the browser has not kept its cookies; allow them for this site"}.`;
+}
+
 // Handlers of clicks do not catch their failures: they all end here.
 addEventListener("unhandledrejection", (event) => {
   if (!isAborted(event.reason)) showFailure(explain(event.reason));
@@ -120,6 +163,7 @@ addEventListener("unhandledrejection", (event) => {
 addEventListener("logged-in", start);
 addEventListener("session-lost", () => {
   if (mustLogIn()) return;
+  loginNote = "Your login has ended.";
   Object.assign(session, { needs_login: true, user: null });
   start();
 });
@@ -136,4 +180,5 @@ addEventListener("keydown", (event) => {
   search.focus();
 });
 byId("skip").onclick = focusHeading;
+loginNote = takeRefusal();
 start();

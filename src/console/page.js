@@ -1,5 +1,5 @@
 // The life of a page: its address, its polls, and the place where its errors are shown.
-import { ApiError, withQuery } from "./api.js";
+import { withQuery } from "./api.js";
 import { byId, h, update } from "./dom.js";
 
 /** @import {Query} from "./api.js" */
@@ -28,9 +28,8 @@ export const routes = {
     withQuery(`#/queues/${encodeURIComponent(queue)}/job`, offset === undefined ? { id } : { partition, offset }),
 };
 
-/** The sentence for a failure. A lost session also brings up the login. @param {unknown} error */
+/** The sentence for a failure. @param {unknown} error */
 export function explain(error) {
-  if (error instanceof ApiError && error.status === 401) dispatchEvent(new Event("session-lost"));
   return error instanceof Error ? error.message : String(error);
 }
 

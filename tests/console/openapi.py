@@ -106,7 +106,7 @@ class OpenApi(ConsoleTest):
         self.call("POST /api/session", {"user": "admin", "password": "wrong"}, status=401)
         self.call("POST /api/session", {"user": "admin", "password": "secret"})
         self.call("DELETE /api/session")
-        for line in "GET /api/session/login", "GET /api/session/callback":  # console_sign_on.py has their redirects
+        for line in "GET /api/session/login", "GET /api/session/callback":  # this cluster has no provider
             self.call(line, status=403)
             self.called.add(line)
         self.call("PUT /api/user", {"password": "wonderland"}, name="alice")

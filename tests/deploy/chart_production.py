@@ -106,6 +106,17 @@ class ChartProduction(KubernetesTest):
         ports = {one["name"]: one["containerPort"] for one in pod["spec"]["containers"][0]["ports"]}
         self.assertIn(f"external: 0.0.0.0:{ports[service['ports'][0]['targetPort']]} ", settings)
 
+    def test_the_values_for_single_sign_on_reach_the_brokers(self):
+        files = [self.write(f"{page}.yaml", printed(f"run/{page}.md", "yaml"))
+                 for page in ("kubernetes", "console-sign-on")]
+        notes = self.tool("helm", "install", "kontiki", CHART, "-f", files[0], "-f", files[1])
+        self.assertIn("\n  https://kontiki.example.org/api/session/callback\n", notes)
+        self.assertNotIn("WARNING: ", notes)
+        settings = json.loads(self.get("configmap", "kontiki")["data"]["kontiki.yaml"])
+        container, = self.get("statefulset", "kontiki")["spec"]["template"]["spec"]["containers"]
+        mounts = {one["name"]: one["mountPath"] for one in container["volumeMounts"]}
+        self.assertEqual(settings["oauth-console-secret"], mounts["secret"] + "/console-secret")
+
     def test_slips_in_the_values_work_or_get_a_warning(self):
         notes = self.tool("helm", "install", "kontiki", CHART, "-f", self.write("values.yaml", SLIPS))
         for warning in ("100 bytes", "secretName", "not encrypt"):
