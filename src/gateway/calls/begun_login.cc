@@ -17,7 +17,8 @@ namespace {
 
 // The state follows, so that two tabs have two cookies.
 constexpr std::string_view kLoginCookiePrefix = "kontiki-login-";
-constexpr std::size_t kPageBytesMax = 2000;  // nginx takes 4 KiB for the head of an answer
+// As a part of a query. nginx takes 4 KiB for the head of an answer, which may also have the reason of a refusal.
+constexpr std::size_t kPageBytesMax = 1500;
 constexpr std::size_t kLoginSecretBytes = 32;
 
 std::string sha256_base64url(std::string_view text) {
@@ -30,7 +31,7 @@ std::string kept_page(std::string_view asked) {
   if (!asked.starts_with("#/")) return {};
   std::string page;
   for (const char c : asked) page += c > ' ' && c <= '~' ? std::string(1, c) : url_encoded({&c, 1});
-  return page.size() <= kPageBytesMax ? page : std::string();
+  return url_encoded(page).size() <= kPageBytesMax ? page : std::string();
 }
 
 BegunLogin BegunLogin::begin(std::string_view page, std::int64_t wall_ms) {

@@ -18,7 +18,7 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr std::string_view kBeginPath = "/api/session/login";
-constexpr std::size_t kRefusalBytesMax = 700;        // its cookie has up to three bytes for each
+constexpr std::size_t kRefusalBytesMax = 600;        // its cookie has up to three bytes for each
 constexpr std::size_t kLoginCookiesBytesMax = 6000;  // of one browser; nginx takes a header of 8 KiB
 
 Answer redirect_to(std::string url) {

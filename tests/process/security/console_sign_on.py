@@ -178,7 +178,7 @@ class BadInput(SignOnTest):
     def test_only_a_page_of_the_console_is_kept(self):
         broker, = self.start()
         for asked, kept in [("https://other.example.com/", ""), ("//other.example.com", ""), ("#x", ""), ("../x", ""),
-                            ("#/" + "x" * 2100, ""), ("#/a b\r\nSet-Cookie: é", "#/a%20b%0D%0ASet-Cookie:%20%C3%A9")]:
+                            ("#/" + "=" * 600, ""), ("#/a b\r\nSet-Cookie: é", "#/a%20b%0D%0ASet-Cookie:%20%C3%A9")]:
             visitor = Visitor(broker)
             self.assertEqual(visitor.finish(self.provider.authorize(visitor.begin(asked))), CONSOLE + kept)
         visitor = Visitor(broker)
