@@ -10,12 +10,14 @@ from ._connection import Connection, Response
 from ._errors import KontikiError, Unavailable
 from ._time import clock
 from ._tls import Tls
+from ._version import __version__
 
 IDLE_CONNECTIONS_MAX = 32  # further ones are closed
 CONNECT_SECONDS_FIRST = 1.0
 CONNECT_SECONDS_MAX = 8.0
 KAFKA_PORT = 9092
 CERTIFICATE_ALERT = re.compile(r"ALERT_\w*(CERTIFICATE|UNKNOWN_CA)")
+AGENT = f"kontiki-python/{__version__}"  # the broker words its advice with this library's calls
 UNFIT_FOR_URLS = re.compile(r"[^!-~]")
 
 
@@ -50,7 +52,7 @@ class Address:
         """The body is JSON, or empty."""
         if UNFIT_FOR_URLS.search(path):
             raise ValueError(f"{path!r} cannot be a part of a URL.")
-        head = f"{method} {self._prefix}{path} HTTP/1.1\r\nHost: {self._authority}\r\n"
+        head = f"{method} {self._prefix}{path} HTTP/1.1\r\nHost: {self._authority}\r\nUser-Agent: {AGENT}\r\n"
         if login:
             head += f"Authorization: {login}\r\n"
         if body:

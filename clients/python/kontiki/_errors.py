@@ -1,15 +1,13 @@
 """The errors of calls and workers, and the broker's codes that the library tells apart."""
-import re
 from typing import Any
 
-from ._advice import in_library_terms
 
 BAD_REQUEST = 40001
-TOPIC_EXISTS = 40002
 NO_QUEUE = 40401
 NO_GROUP = 40405
 NOT_FOUND = 40406
 CONFLICT = 40903
+WRONG_METHOD = 40501
 OLD_BROKER = 41201
 
 
@@ -108,7 +106,7 @@ def error_in(problem: dict[str, Any]) -> KontikiError:
     """Converts an error in the API's form."""
     code = problem["error_code"]
     kind = Unavailable if code // 100 in (408, 429, 502, 503, 504) else KontikiError
-    return kind(in_library_terms(problem["message"]), code // 100, code)
+    return kind(problem["message"], code // 100, code)
 
 
 def foreign_error(message: str, status: int) -> KontikiError:
@@ -128,9 +126,3 @@ def is_final(error: KontikiError) -> bool:
 
 def is_forbidden(error: KontikiError) -> bool:
     return error.status == 403 and is_final(error)
-
-
-def in_worker_terms(error: KontikiError) -> KontikiError:
-    """Rewords the broker's refusal of a renewal, which follows each cancellation of a running job."""
-    found = re.match(r"Cannot settle the job: (.*) \(INVALID_RECORD_STATE\)", str(error))
-    return KontikiError(f"This try no longer counts: {found[1]}.", error.status, error.code) if found else error

@@ -106,7 +106,8 @@ class Memory(Transport):
             rows = self._queues() if path == "/api/queues" else self.schedules.of(dict(parse_qsl(query)).get("queue"))
             return {"total": len(rows), path.removeprefix("/api/"): rows}
         if path.startswith("/api/schedules/"):
-            return self.schedules.answer(request.method, unquote(path.removeprefix("/api/schedules/")), request.body)
+            return self.schedules.answer(request.method, unquote(path.removeprefix("/api/schedules/")), request.body,
+                                         dict(parse_qsl(query)).get("queue"))
         _, queue, *route = path.removeprefix("/api").split("/")[1:]
         body: Any = request.body
         if route == ["publish"]:
@@ -118,9 +119,9 @@ class Memory(Transport):
             return {}
         if route == ["add"]:
             return {"jobs": self._add_all(queue, **json.loads(body))}
-        if request.method == "PATCH":
+        if request.method == "PUT":
             self.rules.ensure(queue, body)
-            return {}
+            return {"warnings": []}
         if route == ["batch"]:
             return self.batches.counts(queue, dict(parse_qsl(query))["name"])
         if route == ["batch", "results"]:

@@ -7,7 +7,8 @@ from ._limits import pop_limits
 
 OWN_TRIES_MAX = 1000
 IN_PLACE_MS_MAX = 900_000
-DROPPED_RESULT = "The queue has dropped the job's result, because its results_ms was 0."
+DROPPED_RESULT = ("The queue has dropped the job's result, because its results_ms was 0. With a longer time, it keeps "
+                  "those of later jobs.")
 # Each feature has its name, its rule, and the value that its first use gives that rule.
 FEATURES: dict[str, tuple[str, object]] = {
     "priorities": ("priorities", True), "unique ids": ("unique_until", "finished"), "batches": ("batches", True)}
@@ -82,8 +83,8 @@ def _objection_to(rules: Mapping[str, Any], feature: str) -> str | None:
     if rules.get("ordered") and feature != "unique ids":
         return f"{feature} would break the order of keys in this ordered queue: use another queue"
     if rule in rules or (feature == "unique ids" and "unique_ms" in rules):
-        setting = "queue." + rule.replace("_", ".")
-        return f"{feature} are turned off in this queue: set its {setting} to {str(value).lower()}"
+        spelled = f'"{value}"' if isinstance(value, str) else value
+        return f"{feature} are turned off in this queue: call ensure({rule}={spelled})"
     return None
 
 
@@ -101,7 +102,8 @@ def _objection_to_tries(rules: Mapping[str, Any], job: Mapping[str, Any]) -> str
     if usual is None or tries <= usual:
         return None
     if usual == 1:
-        return f"the job asks for {tries} tries, but this queue runs each job only once: raise the queue's tries"
+        return (f"the job asks for {tries} tries, but this queue runs each job only once: raise its tries with "
+                "ensure(tries=...)")
     if tries > OWN_TRIES_MAX:
-        return f"the job asks for {tries} tries: ask for {OWN_TRIES_MAX} at most, or give the queue unlimited tries"
+        return f"the job asks for {tries} tries: ask for {OWN_TRIES_MAX} at most, or call ensure(tries=None)"
     return None

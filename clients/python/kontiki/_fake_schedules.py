@@ -17,11 +17,13 @@ class FakeSchedules:
     def of(self, queue: str | None) -> list[dict[str, Any]]:
         return [one for _, one in sorted(self._by_name.items()) if queue in (None, one["queue"])]
 
-    def answer(self, method: str, name: str, body: Any) -> dict[str, Any]:
+    def answer(self, method: str, name: str, body: Any, queue: str | None) -> dict[str, Any]:
         if method == "PUT":
             return self._put(name, body)
         if name not in self._by_name:
             raise KontikiError(f"There is no schedule '{name}'.", 404, NOT_FOUND)
+        if queue not in (None, owner := self._by_name[name]["queue"]):
+            raise KontikiError(f"The schedule '{name}' belongs to the queue '{owner}', not to '{queue}'.", 409, CONFLICT)
         return self._by_name.pop(name) if method == "DELETE" else self._by_name[name]
 
     def _put(self, name: str, wanted: dict[str, Any]) -> dict[str, Any]:

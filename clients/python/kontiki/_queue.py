@@ -178,7 +178,7 @@ class Queue:
 
     def ensure(self, **rules: Unpack[QueueChoices]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
-        ensure_queue(self._transport, self.name, rules, self._rules)
+        ensure_queue(self._transport, self._topic, rules)
 
     def describe(self) -> QueueInfo:
         """Returns the queue's rules, and the counts of its jobs."""

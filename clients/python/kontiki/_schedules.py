@@ -6,7 +6,7 @@ from urllib.parse import quote
 
 from . import _checks
 from ._encoder import Encoder
-from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, KontikiError
+from ._errors import NO_QUEUE, NOT_FOUND
 from ._listing import listed
 from ._transport import Request, Transport
 from ._types import ScheduleInfo
@@ -17,14 +17,7 @@ def schedule_path(transport: Transport, id: str) -> str:
 
 
 def delete_schedule(transport: Transport, topic: str, id: str) -> None:
-    request = Request("GET", schedule_path(transport, id))
-    schedule = transport.call_unless(request, NOT_FOUND)
-    if schedule is None:
-        return
-    if schedule["queue"] != topic:
-        message = f"The schedule '{id}' belongs to the queue '{schedule['queue']}', not to '{topic}'."
-        raise KontikiError(message, 409, CONFLICT)
-    transport.call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
+    transport.call_unless(Request("DELETE", f"{schedule_path(transport, id)}?queue={topic}"), NOT_FOUND, NO_QUEUE)
 
 
 def list_schedules(transport: Transport, encoder: Encoder, topic: str | None = None) -> list[ScheduleInfo]:

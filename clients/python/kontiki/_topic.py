@@ -5,11 +5,11 @@ from typing import Literal, TypedDict, Unpack, cast
 
 from . import _checks
 from ._adder import Adder
-from ._errors import NO_QUEUE, TOPIC_EXISTS, KontikiError
 from ._hooks import Extensions
 from ._letters import move_letters
 from ._new_job import Added, NewJob, hooked, pack_jobs
 from ._time import Duration
+from ._rules import ensure
 from ._transport import Request, Transport
 from ._types import SubscriptionInfo
 
@@ -57,21 +57,8 @@ class Topic:
         if retention is not None:
             settings["retention.ms"] = str(_checks.seconds_as_ms("retention", retention))
         wanted = {} if partitions is None else {"partitions": _checks.count("partitions", partitions)}
-        if not self._transport.has_rules:
-            return
-        found = self._transport.call_unless(self._listing, NO_QUEUE)
-        creation = Request("POST", "/api/topics", {"name": self._topic, "settings": settings, **wanted})
-        if found is None and self._transport.call_unless(creation, TOPIC_EXISTS):
-            return
-        if (count := (found or self._transport.call(self._listing))["total"]) < (partitions or 0):
-            raise KontikiError(f"The topic '{self._topic}' has only {count} partition(s). More would move its keys. "
-                               f"To add them: kontiki topic alter {self._topic} --partitions {partitions}")
-        if not settings:
-            return
-        path = f"/api/topics/{self._topic}/settings"
-        shown = {one["name"]: one["value"] for one in self._transport.call(Request("GET", path))["settings"]}
-        if changes := {name: value for name, value in settings.items() if shown.get(name) != value}:
-            self._transport.call(Request("PATCH", path, {"settings": changes}))
+        if self._transport.has_rules:
+            ensure(self._transport, f"/api/topics/{self._topic}", {"settings": settings, **wanted})
 
     def publish(self, name: str, data: object = None, *, key: str | None = None,
                 headers: Mapping[str, str] | None = None, id: str | None = None, token: str | None = None) -> Added:
@@ -100,10 +87,6 @@ class Topic:
     def subscription(self, name: str) -> "Subscription":
         """Names a subscription of this topic. This sends no request, and creates nothing."""
         return Subscription(self, name)
-
-    @property
-    def _listing(self) -> Request:
-        return Request("GET", f"/api/topics/{self._topic}?limit=1")
 
 
 class Subscription:

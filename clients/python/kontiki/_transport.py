@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from ._address import Address
 from ._backoff import Backoff
 from ._connection import Response
-from ._errors import BAD_REQUEST, OLD_BROKER, KontikiError, Unavailable, error_in, foreign_error, is_final
+from ._errors import OLD_BROKER, WRONG_METHOD, KontikiError, Unavailable, error_in, foreign_error, is_final
 from ._last_refusal import LastRefusal
 from ._login import Login
 from ._time import clock
@@ -187,7 +187,7 @@ def _read(address: Address, request: Request, response: Response) -> Answer:
         if status == 200:
             return Answer(fields)
         if isinstance(fields.get("error_code"), int) and "message" in fields:
-            if fields["error_code"] == BAD_REQUEST and str(fields["message"]).startswith(UNKNOWN_VERSION):
+            if fields["error_code"] == WRONG_METHOD or str(fields["message"]).startswith(UNKNOWN_VERSION):
                 fields = {"error_code": OLD_BROKER, "message": f"The library has version {__version__}, and the broker "
                                                                "has 0.7 or older. Upgrade the brokers first."}
             return Answer(fields, error_in(fields))

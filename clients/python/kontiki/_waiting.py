@@ -8,7 +8,6 @@ from contextvars import copy_context
 from typing import Any, NamedTuple
 
 from . import _checks
-from ._advice import in_library_terms
 from ._errors import NOT_FOUND, CallAborted, GraceEnded, JobFailed, KontikiError, Unavailable, WaitTimeout
 from ._job import current_job
 from ._time import Duration, clock
@@ -140,6 +139,6 @@ class Waiting:
             reason = job["last_error"]
             raise JobFailed(f"{self._subject} is {outcome}" + (f": {reason}" if reason else "."), outcome, reason)
         if job["result_error"] is not None:
-            why = in_library_terms(job["result_error"])
+            why = job["result_error"]
             raise KontikiError(f"{self._subject} is accepted, but has no result: {why}")
         return outcome == "accepted"

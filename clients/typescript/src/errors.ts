@@ -1,13 +1,12 @@
 // The errors of calls, and the broker's codes that the library tells apart.
-import { inLibraryTerms } from "./advice.js";
 import { brand } from "./brand.js";
 
 export const BAD_REQUEST = 40001;
-export const TOPIC_EXISTS = 40002;
 export const NO_QUEUE = 40401;
 export const NO_GROUP = 40405;
 export const NOT_FOUND = 40406;
 export const CONFLICT = 40903;
+export const WRONG_METHOD = 40501;
 export const OLD_BROKER = 41201;
 
 interface Details {
@@ -82,7 +81,7 @@ export interface Problem {
 export function errorIn({ error_code: code, message }: Problem): KontikiError {
     const status = Math.floor(code / 100);
     const Kind = [408, 429, 502, 503, 504].includes(status) ? Unavailable : KontikiError;
-    return new Kind(inLibraryTerms(message), { status, code });
+    return new Kind(message, { status, code });
 }
 
 /** For an answer that is not the API's, such as a proxy's. A repeat may pass, unless the request is at fault. */
@@ -102,12 +101,6 @@ export function isForbidden(error: unknown): boolean {
 /** True if a broker or a proxy has refused the content or the size of a request. */
 export function isAboutBody(error: unknown): boolean {
     return error instanceof KontikiError && (error.status === 400 || error.status === 413);
-}
-
-/** Rewords the broker's refusal of a renewal, which follows each cancellation of a running job. */
-export function inWorkerTerms(error: KontikiError): KontikiError {
-    const why = /^Cannot settle the job: (.*) \(INVALID_RECORD_STATE\)/.exec(error.message)?.[1];
-    return why ? new KontikiError(`This try no longer counts: ${why}.`, error) : error;
 }
 
 /** The error's message may lack its full stop. */

@@ -1,5 +1,4 @@
 // Reads and lists jobs, and waits for the end of one.
-import { inLibraryTerms } from "./advice.js";
 import { checkMs, checkOptions, checkText } from "./checks.js";
 import { atDeadline, jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
@@ -145,7 +144,7 @@ async function follow(caller: Caller, wait: Wait, wanted: Wanted, patience: Pati
         }
         if (isAccepted(job, subject)) {
             if (!job.result_error) return decodeResult(`${subject} is accepted, but its result`, job.result);
-            throw new KontikiError(`${subject} is accepted, but has no result: ${inLibraryTerms(job.result_error)}`);
+            throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
         }
         // A later job may get the same id, so the wait stays with this place.
         wanted = { partition: job.partition, offset: job.offset, id: job.id };

@@ -160,7 +160,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> extends QueueOfSteps<J
     async ensure(
         rules: InBothCases<QueueRules & { replication_factor?: number; adopt?: boolean }> = {},
     ): Promise<void> {
-        await ensureQueue(this.#transport, this.name, inSnakeCase<QueueRules>(rules));
+        await ensureQueue(this.#transport, this.#topic, inSnakeCase<QueueRules>(rules));
     }
 
     /** Gives the queue's rules, and the counts of its jobs. */

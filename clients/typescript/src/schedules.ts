@@ -1,10 +1,10 @@
 // The schedules of a queue. `topic` is the cluster's name for that queue.
 import { checkDuration, checkOptions, checkText } from "./checks.js";
-import { CONFLICT, KontikiError, NO_QUEUE, NOT_FOUND } from "./errors.js";
+import { NO_QUEUE, NOT_FOUND } from "./errors.js";
 import { parseExactly, parseObject } from "./json.js";
 import { listed } from "./listing.js";
 import { checkPriority } from "./new-job.js";
-import { callUnless, type Caller, type Request } from "./transport.js";
+import { callUnless, type Caller } from "./transport.js";
 import type { Priority } from "./types.js";
 
 export interface ScheduleOptions {
@@ -71,14 +71,7 @@ export async function putSchedule(
 }
 
 export async function deleteSchedule(caller: Caller, topic: string, id: string): Promise<void> {
-    const request: Request = { method: "GET", path: pathOf(caller, id) };
-    const schedule = await callUnless<{ queue: string }>(caller, request, NOT_FOUND);
-    if (!schedule) return;
-    if (schedule.queue !== topic) {
-        const message = `The schedule '${id}' belongs to the queue '${schedule.queue}', not to '${topic}'.`;
-        throw new KontikiError(message, { status: 409, code: CONFLICT });
-    }
-    await callUnless(caller, { ...request, method: "DELETE" }, NOT_FOUND, NO_QUEUE);
+    await callUnless(caller, { method: "DELETE", path: `${pathOf(caller, id)}?queue=${topic}` }, NOT_FOUND, NO_QUEUE);
 }
 
 /** Without a `topic`, it lists those of all queues with the client's prefix. */

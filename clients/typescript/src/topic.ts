@@ -1,12 +1,12 @@
 // Events: a topic, and its subscriptions. A subscription is a share group.
 import type { Adder } from "./adder.js";
 import { checkCount, checkDuration, checkOptions, checkQueueName, inSnakeCase, type InBothCases } from "./checks.js";
-import { KontikiError, NO_QUEUE, TOPIC_EXISTS } from "./errors.js";
 import { around, type Hook } from "./hooks.js";
 import type { DataOf, JobTypes, NameOf, Untyped } from "./job-types.js";
 import { checkLetterFilter, moveLetters, type LetterFilter } from "./letters.js";
 import { checkHeaders, packJob, type Added } from "./new-job.js";
-import { callUnless, type Caller, type Request } from "./transport.js";
+import { ensure } from "./rules.js";
+import type { Caller } from "./transport.js";
 
 export interface TopicOptions {
     /** The least number. An existing topic with fewer is an error. */
@@ -53,14 +53,12 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
     readonly name: string;
     readonly #publisher: Publisher;
     readonly #topic: string;
-    readonly #listing: Request;
 
     /** @internal */
     constructor(publisher: Publisher, name: string) {
         this.name = checkQueueName(name, "topic");
         this.#publisher = publisher;
         this.#topic = publisher.caller.prefix + name;
-        this.#listing = { method: "GET", path: `/api/topics/${this.#topic}?limit=1` };
     }
 
     /** Creates the topic, or alters it. Many processes may call it at once. */
@@ -70,26 +68,7 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
         const settings: Record<string, string> = {};
         if (retentionMs !== undefined) settings["retention.ms"] = String(checkDuration("retentionMs", retentionMs));
         if (partitions !== undefined) checkCount("partitions", partitions);
-        if (isFake) return;
-        const found = await callUnless<{ total: number }>(caller, this.#listing, NO_QUEUE);
-        const creation: Request = {
-            method: "POST",
-            path: "/api/topics",
-            body: { name: this.#topic, settings, partitions },
-        };
-        if (!found && (await callUnless(caller, creation, TOPIC_EXISTS))) return;
-        const { total } = found ?? (await caller.call<{ total: number }>(this.#listing));
-        if (total < (partitions ?? 0)) {
-            throw new KontikiError(
-                `The topic '${this.#topic}' has only ${total} partition(s). More would move its keys. ` +
-                    `To add them: kontiki topic alter ${this.#topic} --partitions ${partitions}`,
-            );
-        }
-        if (retentionMs === undefined) return;
-        const path = `/api/topics/${this.#topic}/settings`;
-        const shown = await caller.call<{ settings: { name: string; value: string }[] }>({ method: "GET", path });
-        for (const { name, value } of shown.settings) if (settings[name] === value) delete settings[name];
-        if (Object.keys(settings).length > 0) await caller.call({ method: "PATCH", path, body: { settings } });
+        if (!isFake) await ensure(caller, `/api/topics/${this.#topic}`, { partitions, settings });
     }
 
     /**

@@ -2,7 +2,6 @@
 import { Backoff, type Failure } from "./backoff.js";
 import { nowMs, sleep, timerMsUntil } from "./clock.js";
 import {
-    BAD_REQUEST,
     errorIn,
     foreignError,
     isFinal,
@@ -11,6 +10,7 @@ import {
     reworded,
     Unavailable,
     withSentence,
+    WRONG_METHOD,
 } from "./errors.js";
 import { Address } from "./http/address.js";
 import type { Incoming } from "./http/answer-reader.js";
@@ -211,7 +211,7 @@ function read<Fields>(address: Address, request: Request, { status, text, retryA
     if (fields && status === 200) return { fields: fields as Fields };
     const { error_code, message } = fields ?? {};
     if (typeof error_code === "number" && typeof message === "string") {
-        if (error_code === BAD_REQUEST && message.startsWith(UNKNOWN_VERSION)) {
+        if (error_code === WRONG_METHOD || message.startsWith(UNKNOWN_VERSION)) {
             const versions = `The library has version ${VERSION}, and the broker has 0.7 or older.`;
             return { error: errorIn({ error_code: OLD_BROKER, message: `${versions} Upgrade the brokers first.` }) };
         }

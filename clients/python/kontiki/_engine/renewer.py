@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import partial
 
-from .._errors import NO_QUEUE, KontikiError, in_worker_terms, is_final
+from .._errors import NO_QUEUE, KontikiError, is_final
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
@@ -53,7 +53,7 @@ class Renewer:
                 lease.renewed_at = sent_at
             elif is_final(error) and (error.status == 409 or error.code == NO_QUEUE or has_ended):
                 lease.is_lost = True
-                self.on_lost(lease, in_worker_terms(error))
+                self.on_lost(lease, error)
             else:
                 lease.sent_progress = None
                 self.reporter.report_repeated(error)

@@ -1,4 +1,4 @@
-import { inWorkerTerms, isFinal, KontikiError, NO_QUEUE } from "../errors.js";
+import { isFinal, KontikiError, NO_QUEUE } from "../errors.js";
 import { LockLost } from "../worker-errors.js";
 import { batchesBy, type Batch } from "./batches.js";
 import type { Lease } from "./lease.js";
@@ -47,7 +47,7 @@ export class Renewer {
                 this.onRenewed(lease);
             } else if (isFinal(error) && (error.status === 409 || error.code === NO_QUEUE || hasEnded)) {
                 lease.isLost = true;
-                this.onLost(lease, new LockLost(inWorkerTerms(error).message, error));
+                this.onLost(lease, new LockLost(error.message, error));
             } else {
                 lease.sentProgress = undefined;
                 this.reporter.reportRepeated(error);

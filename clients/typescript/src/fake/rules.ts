@@ -3,7 +3,9 @@ import { BAD_REQUEST, errorIn, type KontikiError } from "../errors.js";
 import { limitIn } from "../limits.js";
 import type { QueueRules } from "../types.js";
 
-export const DROPPED_RESULT = "The queue has dropped the job's result, because its results_ms was 0.";
+export const DROPPED_RESULT =
+    "The queue has dropped the job's result, because its results_ms was 0. " +
+    "With a longer time, it keeps those of later jobs.";
 const OWN_TRIES_MAX = 1000;
 const IN_PLACE_MS_MAX = 900_000;
 /** Each feature has its rule, and the value that its first use gives that rule. */
@@ -110,7 +112,8 @@ function objectionTo(rules: QueueRules, feature: Feature): string | undefined {
         return `${feature} would break the order of keys in this ordered queue: use another queue`;
     }
     if (!(rule in rules) && !(feature === "unique ids" && "unique_ms" in rules)) return undefined;
-    return `${feature} are turned off in this queue: set its queue.${rule.replace("_", ".")} to ${value}`;
+    const option = `${rule.replace("_until", "Until")}: ${JSON.stringify(value)}`;
+    return `${feature} are turned off in this queue: call ensure({ ${option} })`;
 }
 
 function objectionToDelay(
@@ -128,8 +131,9 @@ function objectionToTries({ tries: usual = 5 }: QueueRules, { headers = {} }: As
     const tries = limitIn("kontiki-tries", headers["kontiki-tries"] ?? "")?.tries ?? 0;
     if (usual === null || tries <= usual) return undefined;
     if (usual === 1) {
-        return `the job asks for ${tries} tries, but this queue runs each job only once: raise the queue's tries`;
+        const advice = "raise its tries with ensure({ tries })";
+        return `the job asks for ${tries} tries, but this queue runs each job only once: ${advice}`;
     }
     if (tries <= OWN_TRIES_MAX) return undefined;
-    return `the job asks for ${tries} tries: ask for ${OWN_TRIES_MAX} at most, or give the queue unlimited tries`;
+    return `the job asks for ${tries} tries: ask for ${OWN_TRIES_MAX} at most, or call ensure({ tries: null })`;
 }

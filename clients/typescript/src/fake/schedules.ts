@@ -21,6 +21,11 @@ export class Schedules {
         if (method === "PUT") return this.#put(name, body as Sent);
         const known = this.#byName.get(name);
         if (!known) throw new KontikiError(`There is no schedule '${name}'.`, { status: 404, code: NOT_FOUND });
+        const queue = searchParams.get("queue") ?? known.queue;
+        if (queue !== known.queue) {
+            const message = `The schedule '${name}' belongs to the queue '${known.queue}', not to '${queue}'.`;
+            throw new KontikiError(message, { status: 409, code: CONFLICT });
+        }
         if (method === "DELETE") this.#byName.delete(name);
         return known;
     }

@@ -1,8 +1,11 @@
+import { VERSION } from "../version.js";
 import type { Incoming } from "./answer-reader.js";
 import type { Certificates } from "./certificates.js";
 import { CONNECT_MS_FIRST, Connection, type Target } from "./connection.js";
 
 const IDLE_CONNECTIONS_MAX = 32; // further ones are closed
+// The broker words its advice with this library's calls.
+const AGENT = `User-Agent: kontiki-node/${VERSION}\r\n`;
 
 export interface Outgoing {
     method: string;
@@ -52,7 +55,7 @@ export class Address {
         firstByteMs = Infinity,
     ): Promise<Incoming> {
         if (/[^!-~]/.test(path)) throw new TypeError(`${JSON.stringify(path)} cannot be a part of a URL.`);
-        let head = `${method} ${this.#prefix}${path} HTTP/1.1\r\nHost: ${this.#host}\r\n`;
+        let head = `${method} ${this.#prefix}${path} HTTP/1.1\r\nHost: ${this.#host}\r\n${AGENT}`;
         if (login) head += `Authorization: ${login}\r\n`;
         if (json) head += "Content-Type: application/json\r\n";
         if (method !== "GET") head += `Content-Length: ${Buffer.byteLength(json)}\r\n`;
