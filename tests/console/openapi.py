@@ -91,6 +91,12 @@ class OpenApi(ConsoleTest):
         routes += [("GET", "/api/session/login"), ("GET", "/api/session/callback")]  # constants name them
         self.assertEqual({f"{method or 'POST'} {path}" for method, path in routes}, documented)
 
+    def test_each_operation_has_its_own_name_and_a_known_tag(self):
+        names = {operation["operationId"] for operation in OPERATIONS.values()}
+        self.assertEqual(len(names), len(OPERATIONS))
+        self.assertEqual({tag for operation in OPERATIONS.values() for tag in operation["tags"]},
+                         {tag["name"] for tag in FILE["tags"]})
+
     def test_every_operation_answers_as_the_file_says(self):
         self.secured_cluster()
         self.called = set()
@@ -158,6 +164,7 @@ class OpenApi(ConsoleTest):
 
     def named_queues(self):
         self.call("POST /api/queues", {"name": "mail", "tries": None, "keep_ms": 5000, "replication_factor": 3})
+        self.call("PUT /api/queues/{queue}", {"tries": None, "partitions": 1}, queue="mail")
         self.call("PATCH /api/queues/{queue}", {"tries": 3, "settings": {"max.message.bytes": "2MiB"}}, queue="mail")
         self.call("POST /api/topics/{topic}/messages", {"value": "text"}, topic="mail")
         self.filled("queues", "GET /api/queues", filter="ma", skip=0, limit=1)
@@ -235,7 +242,8 @@ class OpenApi(ConsoleTest):
         self.call("PUT /api/schedules/{schedule}", {"queue": "reports", "every": "2h", "value": "go"}, schedule="often")
         for verb in "pause", "resume", "run":
             self.call("POST /api/schedules/{schedule}/" + verb, schedule="nightly")
-        self.call("DELETE /api/schedules/{schedule}", schedule="nightly")
+        self.call("DELETE /api/schedules/{schedule}", schedule="nightly", queue="other", status=409)
+        self.call("DELETE /api/schedules/{schedule}", schedule="nightly", queue="reports")
         self.call("DELETE /api/queues/{queue}", queue="reports", force=True)
 
     def schemas(self):
@@ -300,7 +308,7 @@ class OpenApi(ConsoleTest):
         self.call("DELETE /api/topics/{topic}", topic="later")
 
     def events(self):
-        self.call("POST /api/topics", {"name": "news"})
+        self.call("PUT /api/topics/{topic}", {"partitions": 1, "settings": {"retention.ms": "1d"}}, topic="news")
         self.call("PUT /api/topics/{topic}/subscriptions/{subscription}", {"start": "latest", "tries": 3},
                   topic="news", subscription="readers")
         self.filled("groups", "GET /api/groups", subscriptions=True)

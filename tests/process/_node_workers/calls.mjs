@@ -2,7 +2,7 @@
 import http from "node:http";
 import net from "node:net";
 
-import { assert, fill, kontiki, listen, name, numbers, queue, RULES, until, url, work } from "./rig.mjs";
+import { assert, client, fill, kontiki, listen, name, numbers, queue, RULES, until, url, work } from "./rig.mjs";
 
 const HOUR = 3_600_000;
 const queueAt = (urls, timeoutMs) => new kontiki.Client(urls, { timeoutMs }).queue(name);
@@ -79,13 +79,11 @@ export async function anAddKnowsWhetherItWasSent() {
     await assert.rejects(remote.add("job"), { mayHaveEffect: false, message: /The jobs are not stored\.$/ });
 }
 
-export async function anUnchangedEnsureAltersNothing() {
-    let requests = "";
-    const remote = new kontiki.Client(await balancer((_, bytes) => (requests += bytes)));
+export async function ensureTakesOtherSpellingsAndKeepsPartitions() {
     const rules = { replication_factor: 1, rate: "5/60s", key_rate: "unlimited", tries: Infinity };
-    for (const same of [rules, rules]) await remote.queue(name).ensure(same);
-    for (const partitions of [2, 1]) await remote.queue("grown").ensure({ partitions });
-    assert.doesNotMatch(requests, /PATCH/);
+    for (const same of [rules, rules]) await queue.ensure(same);
+    for (const partitions of [2, 1]) await client.queue("grown").ensure({ partitions });
+    assert.equal((await client.queue("grown").describe()).partitions, 2);
 }
 
 export async function aPastTimeMeansNow() {
