@@ -425,7 +425,7 @@ class FakeClient(Client):
             except Suspended:
                 if job._hold.steps is None or not job._hold.steps.verdict:
                     raise
-                steps.wait(entry, job._hold.steps.verdict, skips_sleeps=not job._hold.steps.has_left_wait)
+                steps.wait(entry, job._hold.steps.verdict)
                 return _note_try(entry, "returned")
         except BaseException as error:
             cause = "rejected" if rejects(ungrouped(error)) else "tries"

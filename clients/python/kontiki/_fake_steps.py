@@ -1,4 +1,5 @@
 """The steps, waits and children of a FakeClient's jobs. Jobs are the entries of `Memory`."""
+import itertools
 import json
 import time
 from collections.abc import Callable
@@ -6,6 +7,7 @@ from typing import Any
 
 from ._errors import NOT_FOUND, KontikiError
 from ._fake_batches import Entry
+from ._fake_contents import Contents, contents_of, saved_numbers
 from ._fake_rules import FakeRules
 from ._job import Job
 from ._steps.errors import SIGNAL_REFUSED, STEP_TOO_LARGE, refusal
@@ -17,11 +19,14 @@ BYTES_MAX = 1 << 20
 DEPTH_MAX = 16
 CAUSES = {"cancelled": "cancelled", "dropped": "purged"}
 
+_ends = itertools.count()
+
 
 class FakeSteps:
     """The Link of the jobs. An entry has its steps under `saved`, and a child has its parent under `caller`.
 
-    A call has the entries of its children under `jobs`.
+    A call has the entries of its children under `jobs`, and their first `contents`. The `rank` of steps rises with
+    their ends.
     """
 
     def __init__(self, entries: list[Entry], rules: FakeRules, store: Callable[[str, dict[str, Any]], Entry],
@@ -41,25 +46,27 @@ class FakeSteps:
     def send(self, job: Job[Any], route: str, body: dict[str, Any]) -> Any:
         entry = self._entries[job.offset]
         if route == "call":
-            return {"step": _for_handler(self._call(entry, body))}
+            return {"step": self._call(entry, body)}
         kind = "step" if body["action"] == "save" else "cursor"
-        _put(entry, {"kind": kind, "name": body.get("name", ""), "state": "done", "value": body["value"]})
+        state = "failed" if body.get("is_error") else "done"
+        _put(entry, {"kind": kind, "name": body.get("name", ""), "state": state, "value": body["value"]})
         return {}
 
     def message_of(self, entry: Entry) -> dict[str, Any]:
         """An event has no steps."""
-        steps = entry.get("saved")
-        return {} if steps is None else {"keeps_steps": True, "steps": [_for_handler(one) for one in steps.values()]}
+        if "saved" not in entry:
+            return {}
+        steps = sorted(entry["saved"].values(), key=lambda step: step["rank"])
+        return {"keeps_steps": True, "steps": [_for_handler(one) for one in steps]}
 
-    def wait(self, entry: Entry, waits: list[Step], *, skips_sleeps: bool) -> None:
-        """A sleep that has lost a race is not skipped, so that a test shows how it holds up its job."""
+    def wait(self, entry: Entry, waits: list[Step]) -> None:
         steps = []
         for wait in waits:
             step = entry["saved"].get(_key(wait)) or _put(entry, {"kind": wait["kind"], "name": wait["name"],
                                                                   "state": "waiting", **_until(wait.get("time"))})
-            if step["kind"] == "sleep" and skips_sleeps:
-                step["state"] = "done"
             steps.append(step)
+        for step in sorted((one for one in steps if one["kind"] == "sleep"), key=lambda one: one["until_ms"]):
+            _end(step, "done")
         kinds = {step["kind"] for step in steps}
         entry.update(state="waiting", why="children" if "call" in kinds else "signal" if "signal" in kinds else "sleep")
         if any(step["state"] != "waiting" for step in steps):
@@ -70,7 +77,8 @@ class FakeSteps:
         if entry["state"] in ("dead", "finished") or (step["state"] != "waiting" and step.get("value") != value):
             raise KontikiError(f"The signal '{name}' is refused: the job has ended, its wait has timed out, or the "
                                "signal has another value.", 409, SIGNAL_REFUSED)
-        _put(entry, {**step, "kind": "signal", "name": name, "state": "done", "value": value})
+        if step["state"] == "waiting":
+            _put(entry, {**step, "kind": "signal", "name": name, "state": "done", "value": value})
         if step["state"] == "waiting" and "name" in step:
             self._wake(entry)
         return {"partition": 0, "offset": entry["offset"], "is_repeat": step["state"] != "waiting"}
@@ -84,7 +92,7 @@ class FakeSteps:
                     if "jobs" in step:
                         self._close(step, "timeout")
                     else:
-                        step["state"] = "done" if step["kind"] == "sleep" else "timed_out"
+                        _end(step, "done" if step["kind"] == "sleep" else "timed_out")
                     self._wake(entry)
         return count
 
@@ -121,12 +129,21 @@ class FakeSteps:
 
     def _call(self, entry: Entry, body: dict[str, Any]) -> Step:
         earlier = entry["saved"].get(_key(body), {})
-        if earlier and not earlier.get("is_closed"):
-            return dict(earlier)
+        contents = list(map(contents_of, body["children"]))
+        numbers = list(range(len(contents)))
+        if earlier and earlier["digest"] != body["digest"]:
+            numbers = saved_numbers(body["name"], earlier["contents"], contents)
+        children = [job for _, job in sorted(zip(numbers, body["children"]))]
+        is_open = earlier and not earlier.get("is_closed")
+        step = _for_handler(earlier if is_open else self._open(entry, body | {"children": children}, contents, earlier))
+        return step | ({"children": [step["children"][number] for number in numbers]} if "children" in step else {})
+
+    def _open(self, entry: Entry, body: dict[str, Any], contents: list[Contents], earlier: Step) -> Step:
         children = body["children"]
         self._check(entry, children, "timeout" in body)
         call = _put(entry, {"kind": "call", "name": body["name"], "state": "waiting", "jobs": [], "unfinished": 0,
-                            **_until(body.get("timeout"))})
+                            "digest": earlier.get("digest", body["digest"]),
+                            "contents": earlier.get("contents", contents), **_until(body.get("timeout"))})
         for index, job in enumerate(children):
             child = next(iter(earlier.get("jobs", [])[index:index + 1]), None)
             if child is None or "cause" in child:
@@ -205,9 +222,13 @@ def _put(entry: Entry, step: Step) -> Step:
     steps = entry["saved"] | {_key(step): step}
     if len(steps) > STEPS_MAX or sum(len(one.get("value", "").encode()) for one in steps.values()) > BYTES_MAX:
         raise refusal(f"A job may have {STEPS_MAX} steps, with 1 MiB of values.", STEP_TOO_LARGE)
-    step["at_ms"] = _now_ms()
+    step.update(at_ms=_now_ms(), rank=next(_ends))
     entry["saved"] = steps
     return step
+
+
+def _end(step: Step, state: str) -> None:
+    step.update(state=state, rank=next(_ends))
 
 
 def _decide(call: Step) -> None:
@@ -217,7 +238,7 @@ def _decide(call: Step) -> None:
         if size > BYTES_MAX and child["result"] is not None:
             child.update(cause="result", result=None, result_error="The results of the call have more than 1 MiB.")
     failed = [end for end in map(_end_of, call["jobs"]) if end["state"] == "failed"]
-    call["state"] = "failed" if failed else "done"
+    _end(call, "failed" if failed else "done")
     if failed:
         call["error"] = (f"{len(failed)} of {len(call['jobs'])} children of the call {json.dumps(call['name'])} have "
                          f"failed. The first: {failed[0]['error']}")
@@ -232,12 +253,14 @@ def _end_of(child: Entry) -> dict[str, Any]:
 
 
 def _public(step: Step) -> Step:
-    return {name: value for name, value in step.items() if name not in ("jobs", "unfinished", "is_closed")}
+    hidden = "jobs", "unfinished", "is_closed", "digest", "contents", "rank"
+    return {name: value for name, value in step.items() if name not in hidden}
 
 
 def _for_handler(step: Step) -> Step:
-    has_ends = "jobs" in step and step["state"] != "waiting"
-    return _public(step) | ({"children": [_end_of(child) for child in step["jobs"]]} if has_ends else {})
+    if "jobs" not in step or step["state"] == "waiting":
+        return _public(step)
+    return _public(step) | {"digest": step["digest"], "children": [_end_of(child) for child in step["jobs"]]}
 
 
 def _for_operator(step: Step) -> Step:

@@ -7,6 +7,19 @@ def child(instruction, queue="other", **options):
     return {"queue": queue, "data": instruction, **options}
 
 
+def values_call(values):
+    return ["call_many", "parts", [child(["value", value]) for value in values]]
+
+
+def replayed(stage, first, later):
+    stage.reset()
+    job = stage.run(["either", "mended", later, first], ["wait_for", "go"])
+    stage.shown(job, state="waiting", why="signal")
+    stage.open("mended")
+    stage.signal(job, "go", None)
+    return job
+
+
 def a_call_wakes_its_parent_once_with_the_results_in_order(stage):
     held = stage.new_id()
     children = [child(["wait_for", "go"], id=held), child(["value", 1], "main", priority="high"),
@@ -27,19 +40,43 @@ def calls_run_at_once(stage):
     same((stage.result(job), sorted(stage.ran())), ([[1, 2]], ["a", "b"]))
 
 
+def await_idle_children(stage, count):
+    """A look-up reads a job's state before its steps, so it does not show that the children are stored."""
+    until("the children are stored", lambda: stage.is_fake or stage.ask("describe", queue="idle")["ready"] == count)
+
+
+def one_redrive_repeats_the_failed_calls_of_all_threads(stage):
+    if stage.is_concurrent:
+        return
+    # The step keeps the handler from unwinding until all threads have called.
+    held = ["step", "held", ["each", ["unlatch", "held"], ["hold", "called"]]]
+    calls = [["each", ["hold", "held"], ["call", name, "idle", step(name)]] for name in "abc"]
+    job = stage.run(["together", held, *calls])
+    await_idle_children(stage, 3)
+    stage.open("called")
+    stage.shown(job, state="waiting")
+    stage.ask("pause")
+    same(stage.ask("purge", queue="idle"), 3)
+    until("all calls have failed", lambda: [one["state"] for one in stage.shown(job)["steps"]].count("failed") == 3)
+    stage.ask("resume")
+    same(sorted(one["name"] for one in stage.dies(job, "ChildFailed")["steps"] if one.get("is_failed")), list("abc"))
+
+
 def one_redrive_repeats_the_calls_that_have_failed_together(stage):
     if not stage.is_concurrent:
         return
     # A call of the idle queue fails at the purge, so all three have failed before the parent wakes.
     handled = ["catch", ["call", "handled", "other", ["reject"]], step("fallback")]
     job = stage.run(handled, ["together", *(["call", name, "idle", ["value", name]] for name in "abc")])
-    until("the parent waits for three calls", lambda: len(stage.shown(job, state="waiting")["steps"]) == 5)
+    await_idle_children(stage, 3)
+    stage.shown(job, state="waiting")
     stage.ask("pause")
     same(stage.ask("purge", queue="idle"), 3)
     until("all calls have failed", lambda: [one["state"] for one in stage.shown(job)["steps"]].count("failed") == 4)
     stage.ask("resume")
     same(sorted(one["name"] for one in stage.dies(job, "ChildFailed")["steps"] if one.get("is_failed")), list("abc"))
     stage.redrive(job)
+    await_idle_children(stage, 3)
     stage.shown(job, state="waiting", why="children")
     same((stage.ask("purge", queue="idle"), stage.ran()), (3, ["fallback"]))
     stage.dies(job, "ChildFailed")
@@ -92,13 +129,25 @@ def a_wrong_call_stores_no_child(stage):
 
 
 def a_replayed_call_must_have_the_same_children(stage):
-    one = child(["value", 1])
-    job = stage.run(["either", "mended", ["call_many", "parts", [one, one]], ["call_many", "parts", [one]]],
-                    ["wait_for", "go"])
-    stage.shown(job, state="waiting", why="signal")
+    for first, later, text in (([1], [1, 1], "another number of children"), ([1, 2], [1, 3], "other children"),
+                               (["customer 1", "customer 2"], ["customer 3", "customer 4"], "differ only in values")):
+        stage.dies(replayed(stage, values_call(first), values_call(later)), text)
+
+
+def a_replayed_call_gets_its_results_in_its_own_order(stage):
+    same(stage.result(replayed(stage, values_call([1, 2, 2, 3]), values_call([2, 3, 1, 2])))[0], [2, 3, 1, 2])
+    same(stage.result(replayed(stage, ["stamped", "parts", [1, 2, 3]], ["stamped", "parts", [3, 1, 2]]))[0], [3, 1, 2])
+
+
+def a_redriven_call_in_another_order_repeats_only_its_failed_child(stage):
+    children = [child(step("a", 1)), child(flaky("b", 2, "reject"), "main"), child(step("c", 3))]
+    rotated = children[1:] + children[:1]
+    job = stage.run(["either", "mended", ["call_many", "parts", rotated], ["call_many", "parts", children]])
+    stage.dies(job, "ChildFailed")
+    stage.reset()
     stage.open("mended")
-    stage.signal(job, "go", None)
-    stage.dies(job, "another number of children")
+    stage.redrive(job)
+    same((stage.result(job), stage.ran()), ([[2, 3, 1]], ["b"]))
 
 
 def each_end_of_a_child_raises_in_its_parent(stage):
@@ -167,8 +216,11 @@ def the_end_of_a_call_cancels_all_descendants(stage):
             if stage.is_fake:
                 stage.time_out(job)
             has(stage.result(job)[0], error="ChildFailed", children=[["timeout", None]])
-        for descendant in ("other", middle), *(("main", id) for id in leaves):
-            stage.shown(descendant, outcome="cancelled")
+        stage.shown(("other", middle), outcome="cancelled")
+        # On a slow machine, the timeout may come before the leaves are added.
+        for id in leaves:
+            if ends == "cancel" or stage.ask("get", id):
+                stage.shown(("main", id), outcome="cancelled")
 
 
 def calls_are_nested_sixteen_deep(stage):
@@ -220,6 +272,7 @@ def no_descendant_outlives_a_root_that_is_cancelled_while_they_call(stage):
 EVERYWHERE = (
     a_call_wakes_its_parent_once_with_the_results_in_order, calls_run_at_once, a_wrong_call_stores_no_child,
     a_replayed_call_must_have_the_same_children, each_end_of_a_child_raises_in_its_parent,
+    a_replayed_call_gets_its_results_in_its_own_order, a_redriven_call_in_another_order_repeats_only_its_failed_child,
     results_beyond_a_mebibyte_fail_the_call, a_hook_runs_at_each_failure_and_in_a_step_only_once,
     one_redrive_repeats_the_calls_that_have_failed_together, a_failed_call_lets_the_calls_beside_it_end,
     a_handled_failure_is_not_repeated, a_pipeline_has_one_letter_and_its_redrive_runs_only_the_failed,
@@ -228,5 +281,5 @@ EVERYWHERE = (
 WITH_BROKERS = (
     a_crashed_or_expired_child_raises_in_its_parent, a_call_needs_its_queue,
     no_descendant_outlives_a_root_that_is_cancelled_while_they_call,
-    a_call_that_fails_while_its_parent_runs_is_redriven_too,
+    a_call_that_fails_while_its_parent_runs_is_redriven_too, one_redrive_repeats_the_failed_calls_of_all_threads,
 )

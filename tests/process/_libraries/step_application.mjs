@@ -28,9 +28,17 @@ function fieldsOf(error) {
     return { ...fields, children, errors: error.failed.map((child) => child.error) };
 }
 
+class Declined extends Error {
+    constructor(code) {
+        super(`declined with ${code}`);
+        this.code = code;
+    }
+}
+
 function handle(job) {
     const [id, began] = [job.id, Date.now() / 1000];
     const run = async ([name, ...rest]) => (await instructions[name](...rest)) ?? null;
+    const begin = ([name, ...rest]) => instructions[name](...rest);
     const instructions = {
         step: (name, inner) => job.step(name, () => (say("ran", { id, name, began }), run(inner))),
         no_function: () => job.step("a", 1),
@@ -58,10 +66,28 @@ function handle(job) {
             if (all.some(([name]) => name !== "wait_for" && name !== "call")) return Promise.all(all.map(run));
             // It awaits them in turn, so a later one rejects while nothing handles it.
             const values = [];
-            for (const one of all.map(([name, ...rest]) => instructions[name](...rest))) values.push(await one);
+            for (const one of all.map(begin)) values.push(await one);
             return values;
         },
         race: (...all) => Promise.race(all.map(run)),
+        race_of_waits: (...all) => Promise.race(all.map((one) => begin(one).then((value) => value))),
+        async remind(wait, limit, reminder) {
+            const signal = begin(wait);
+            if ((await Promise.race([signal, begin(limit)])) === undefined) await run(reminder);
+            return await signal;
+        },
+        decline: () => Promise.reject(new Declined(51)),
+        unless_declined: (inner, then, raises = false) =>
+            run(inner).catch(async (error) => {
+                if (!(error instanceof Declined)) throw error;
+                const value = [error.code, error.message, await run(then)];
+                return raises ? Promise.reject(error) : value;
+            }),
+        stamped(step, values) {
+            const childOf = (value) => ({ queue: "other", data: ["first", value, Date.now(), randomUUID()] });
+            return instructions.call_many(step, values.map(childOf));
+        },
+        first: (value) => value,
         either: (gate, opened, closed) => run(existsSync(`open-${gate}`) ? opened : closed),
         catch: (inner, then = ["value", null]) =>
             run(inner).catch(async (error) => {

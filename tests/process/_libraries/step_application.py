@@ -19,6 +19,12 @@ WAY, PLAN = sys.argv[1], json.loads(sys.argv[2])
 IS_ASYNC = WAY.endswith("asyncio")
 
 
+class Declined(Exception):
+    def __init__(self, *, code):
+        super().__init__(f"declined with {code}")
+        self.code = code
+
+
 def say(event, **fields):
     os.write(1, json.dumps({"event": event, **fields}).encode() + b"\n")
 
@@ -102,6 +108,44 @@ class Run:
         self.tasks = [asyncio.create_task(self.do(one)) for one in instructions]
         done, _ = await asyncio.wait(self.tasks, return_when=asyncio.FIRST_COMPLETED)
         return next(task for task in self.tasks if task in done).result()
+
+    async def race_of_waits(self, *instructions):
+        return await self.race(*instructions)
+
+    async def remind(self, wait, limit, reminder):
+        task = asyncio.create_task(self.do(wait))
+        self.tasks = [task, asyncio.create_task(self.do(limit))]
+        done, _ = await asyncio.wait(self.tasks, return_when=asyncio.FIRST_COMPLETED)
+        if task not in done:
+            await self.do(reminder)
+        return await task
+
+    async def on_thread(self, instruction, is_pooled):
+        if is_pooled:
+            with ThreadPoolExecutor(1) as pool:
+                return pool.submit(lambda: finish(self.do(instruction))).result()
+        thread = threading.Thread(target=lambda: finish(self.swallow(instruction)))
+        thread.start()
+        return thread.join()
+
+    async def decline(self):
+        raise Declined(code=51)
+
+    async def unless_declined(self, instruction, then, raises=False):
+        try:
+            return await self.do(instruction)
+        except Declined as error:
+            value = [error.code, str(error), await self.do(then)]
+            if raises:
+                raise
+            return value
+
+    async def stamped(self, step, values):
+        return await self.call_many(step, [
+            {"queue": "other", "data": ["first", value, time.time(), os.urandom(8).hex()]} for value in values])
+
+    async def first(self, value, *_):
+        return value
 
     async def either(self, gate, opened, closed):
         return await self.do(opened if Path(f"open-{gate}").exists() else closed)

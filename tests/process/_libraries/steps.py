@@ -143,15 +143,67 @@ def several_waits_end_in_any_order(stage):
     same(stage.result(job), [["a", "b"]])
 
 
-def a_sleep_that_has_lost_a_race_holds_up_its_job(stage):
+def the_loser_of_a_race_holds_nothing_up(stage):
     if not stage.is_concurrent:
         return
-    job = stage.run(["wait_for", "go"], ["race", ["wait_for", "early"], ["sleep", "limit", DAY]])
-    for name in "early", "go":
-        stage.signal(job, name, name)
-    stage.shown(job, state="waiting", why="sleep")
-    stage.time_out(job)
-    same(stage.result(job), ["go", "early"])
+    waits = ["wait_for", "never"], ["sleep", "limit", DAY], ["wait_for", "early"]
+    for race, between in ("race", ["value", None]), ("race_of_waits", ["pause", 0.1]):
+        job = stage.run(["wait_for", "go"], [race, *waits], between, step("ship", "sent"), between)
+        for name in "early", "go":
+            stage.signal(job, name, name)
+        same(stage.result(job), ["go", "early", None, "sent", None])
+
+
+def a_race_keeps_its_winner(stage):
+    if not stage.is_concurrent:
+        return
+    job = stage.run(["race", ["wait_for", "a"], ["wait_for", "b"]], ["wait_for", "end"])
+    stage.shown(job, state="waiting")
+    for name in "b", "a", "end":
+        same(stage.signal(job, name, name), 200)
+    same(stage.result(job), ["b", "end"])
+
+
+def the_loser_of_a_race_can_be_awaited_again(stage):
+    if not stage.is_concurrent:
+        return
+    job = stage.run(["remind", ["wait_for", "approval"], ["sleep", "patience", 0], step("remind")])
+    stage.has_run("remind")
+    stage.shown(job, state="waiting", why="signal")
+    stage.signal(job, "approval", "yes")
+    same((stage.result(job), stage.ran()), (["yes"], ["remind"]))
+
+
+def a_caught_error_stays(stage):
+    charge = ["step", "charge", ["either", "paid", ["value", "paid"], ["decline"]]]
+    for fallback, runs in (step("invoice"), ["invoice"]), (["value", None], []):
+        stage.reset()
+        job = stage.run(["unless_declined", charge, fallback], ["wait_for", "go"], flaky("end", failure="reject"))
+        stage.shown(job, state="waiting", why="signal")
+        stage.open("paid")
+        stage.signal(job, "go", None)
+        has(stage.dies(job, "rejected on purpose")["steps"][0], name="charge", state="failed")
+        stage.open("mended")
+        stage.redrive(job)
+        same(stage.result(job)[0], [51, "declined with 51", None])
+        same(stage.ran(), ["charge", *runs, "end", "end"])
+
+
+def an_error_that_is_raised_again_repeats_its_step(stage):
+    charge = ["step", "charge", ["either", "mended", ["value", "paid"], ["decline"]]]
+    job = stage.run(["unless_declined", charge, step("notify"), True])
+    stage.dies(job, "declined")
+    stage.open("mended")
+    stage.redrive(job)
+    same((stage.result(job), stage.ran()), (["paid"], ["charge", "notify", *["charge"] * (1 if stage.is_fake else 3)]))
+
+
+def a_thread_of_a_step_cannot_wait(stage):
+    if stage.is_concurrent:
+        return
+    for is_pooled in False, True:
+        letter = stage.dies(stage.run(["step", "outer", ["on_thread", ["wait_for", "inner"], is_pooled]]), "be nested")
+        same(letter["steps"], [])
 
 
 def a_handled_timeout_stays(stage):
@@ -340,7 +392,9 @@ EVERYWHERE = (
     a_handler_that_swallows_its_wait_runs_no_step_and_is_not_accepted, a_signal_is_kept_and_replaces_no_step,
     several_waits_end_in_any_order, a_handled_timeout_stays, a_signal_after_the_timeout_is_refused,
     a_redrive_repeats_an_uncaught_timeout, a_loop_continues_at_its_cursor,
-    a_waiting_job_keeps_its_unique_id_and_its_batch, a_sleep_that_has_lost_a_race_holds_up_its_job,
+    a_waiting_job_keeps_its_unique_id_and_its_batch, the_loser_of_a_race_holds_nothing_up,
+    a_race_keeps_its_winner, the_loser_of_a_race_can_be_awaited_again, a_caught_error_stays,
+    an_error_that_is_raised_again_repeats_its_step, a_thread_of_a_step_cannot_wait,
 )
 WITH_BROKERS = (
     a_waiting_job_keeps_its_key_and_its_ttl_runs_on, the_first_call_fixes_the_end_of_a_wait,

@@ -178,24 +178,31 @@ class CarriedSteps(StepSites, GateTest):
                 self.assertIn(code, (LOCK_LOST, STEPS_LOST))
             return self.counts("jobs") == [0, 0, 0, 1]
         self.eventually("the job is dead", is_dead)
-        self.assertRegex(self.do("dlq show dlq.jobs"), "lost 1 of the job's saved steps")
+        self.assertRegex(self.do("dlq show dlq.jobs"), "may have lost steps or signals")
         self.do("dlq redrive dlq.jobs")
         self.assertEqual(self.saved("jobs", *self.take("jobs", "job")), {"ship": "sent"})
 
-    def test_a_step_in_a_hole_of_the_log(self) -> None:
+    def lose_the_charge(self, steps: dict[str, str]) -> None:
         broker = self.one_broker("--shards", "1")
         self.go_to(broker)
         self.do("queue create jobs --backoff 0")
         self.add("jobs", "job")
         job, = self.take("jobs", "job")
-        self.save(job, {"charge": "<paid>", "ship": "sent"})
+        self.save(job, steps)
         self.settle("jobs", "release", [job])
         broker.kill()
         for path in broker.files():
             path.write_bytes(path.read_bytes().replace(b"<paid>", b"=paid>"))
-        self.assertIn("repeat their newest steps", self.kontiki("recover", "--data", str(broker.data), "--yes"))
+        self.assertIn("may have lost steps become dead letters", self.kontiki("recover", "--data", str(broker.data), "--yes"))
         broker.start()
         broker.wait_ready()
+
+    def test_the_newest_step_in_a_hole_of_the_log(self) -> None:
+        self.lose_the_charge({"ship": "sent", "charge": "<paid>"})
+        self.assert_lost()
+
+    def test_a_step_in_a_hole_of_the_log(self) -> None:
+        self.lose_the_charge({"charge": "<paid>", "ship": "sent"})
         self.do(f"backup {self.home}/saved")
         self.assert_lost()
         self.go_to(*self.cluster(2))

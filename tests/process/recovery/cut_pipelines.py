@@ -15,6 +15,7 @@ ADDED, CALLED, WAITS, HAS_ONE_RESULT, HAS_BOTH_RESULTS, ACCEPTED = STAGES = rang
 # The values are the stages at the first cut and at the second.
 PIPELINES = {f"{one}-{two}": (one, two) for one, two in itertools.combinations_with_replacement(STAGES, 2)}
 CHILDREN_OF = {"early": "late-children", "late": "early-children"}
+CONFLICT = 409
 CUTS = ("early", "early-children"), ("late", "late-children")
 
 
@@ -70,11 +71,15 @@ class CutPipelines(StepSites):
             cut(number)
 
     def assert_every_parent_ends(self, clock: SteppedClock | None = None) -> None:
+        """Only a recovery has a clock. It makes dead letters of the parents that have begun, which are redriven."""
         ended: dict[str, list[str]] = {queue: [] for queue in CHILDREN_OF}
 
         def work() -> bool:
             for queue, children in CHILDREN_OF.items():
                 for job in self.take_ready(queue, "20ms"):
+                    read = {"receipt": job["receipt"], "action": "read"}
+                    if clock and self.http.ask("POST", f"/queues/{queue}/steps", read)[0] == CONFLICT:
+                        continue
                     call = self.call(queue, job)
                     if call["state"] == "waiting":
                         self.wait_for(queue, job, "call", "parts")
@@ -83,12 +88,14 @@ class CutPipelines(StepSites):
                                      [name.upper() for name in children_of(job["value"])], call)
                     self.settle(queue, "accept", [job])
                     ended[queue].append(job["value"])
+                if clock and self.counts(queue)[-1] > 0:
+                    self.do(f"dlq redrive {queue}")
                 for job in self.take_ready(children, "20ms"):
                     # A child whose parent knows nothing of it may be cancelled meanwhile.
                     self.http.ask("POST", f"/queues/{children}/{children}/accept",
                                   {"receipts": [{"receipt": job["receipt"], "result": job["value"].upper()}]})
             counts = [self.counts(queue) for queue in itertools.chain(*CUTS)]
-            # A queue remembers a reported child until two minutes after its siblings, and drops a second add meanwhile.
+            # Parents and children ask for each other once a minute.
             if clock and not any(ready for ready, *_ in counts):
                 clock.step(MINUTE)
             return not any(map(any, counts))

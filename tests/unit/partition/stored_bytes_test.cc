@@ -85,6 +85,10 @@ TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
                   {{CallId{{2}},
                     {{3, ChildEnd::kExpired, Offset(5), {Slice::copy_of("e"), Slice::copy_of("s"), true}}}}}},
       ShelveChildren{CallId{{1}}, {2}, {3}},
+      SaveSteps{"g",
+                Offset(9),
+                {{.kind = StepKind::kCall, .name = "c", .digest = "d", .contents = Slice::copy_of("h")},
+                 {.state = StepState::kFailed, .name = "e"}}},
   };
   support::PinnedBytes pins;
   for (const Command& command : commands) pins.add_command(command, decode);

@@ -1,4 +1,5 @@
 """Turns the children of a call into its request, and its answer into their results."""
+import hashlib
 import json
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -8,10 +9,10 @@ from typing import Any, Generic, NamedTuple, Protocol, TypedDict, TypeVar, runti
 from .. import _checks
 from .._encoder import Encoder
 from .._hooks import Hook
-from .._new_job import NewJob, checked_job, hooked, pack_jobs
+from .._new_job import NewJob, checked_job, hooked, job_value, pack_jobs
 from .._time import Duration, Wait
 from .._types import Priority
-from .errors import STEP_DIFFERS, STEP_TOO_LARGE, ChildFailed, ChildOutcome, refusal
+from .errors import STEP_TOO_LARGE, ChildFailed, ChildOutcome, refusal
 from .values import value_of
 
 CHILDREN_MAX = 10_000
@@ -70,6 +71,16 @@ def children_of(step: str, given: Iterable[object], prefix: str) -> list[Child]:
     return children
 
 
+def digest_of(step: str, children: Sequence[Child], encoder: Encoder) -> str:
+    """A replay with the same hash has the same children in the same order, so it need not ask the broker."""
+    digest = hashlib.sha256()
+    for index, (job, _, topic, *_) in enumerate(children):
+        with _refusing(step, index):
+            options = topic, job.get("key"), job.get("id"), job.get("headers")
+            digest.update((ascii(options) + job_value(job["name"], job.get("data"), encoder)).encode())
+    return digest.hexdigest()
+
+
 @contextmanager
 def packed(step: str, children: Sequence[Child], encoder: Encoder, hooks: Sequence[Hook]) -> Iterator[list[object]]:
     """The hooks surround the block, once for each queue."""
@@ -86,11 +97,8 @@ def results_of(step: Mapping[str, Any], children: Sequence[Child], encoder: Enco
                unwrap: Unwrap | None) -> list[Any]:
     """The call has ended. It raises unless all children were accepted."""
     name = step["name"]
-    if [end["queue"] for end in step["children"]] != [child.topic for child in children]:
-        raise refusal(f"The call {name!r} has other queues or another number of children than before. Compute them in "
-                      "a step, give the call a new name, or redrive the job from its start.", STEP_DIFFERS)
     outcomes = []
-    for index, (child, end) in enumerate(zip(children, step["children"])):
+    for index, (child, end) in enumerate(zip(children, step["children"], strict=True)):
         result, own_unwrap = value_of(end, encoder, "result"), child.unwrap or unwrap
         if own_unwrap is not None:
             result = own_unwrap(f"{index} of the call {name!r}", result)
@@ -118,10 +126,16 @@ def _child_of(where: str, given: object, prefix: str) -> Child:
     return child
 
 
-def _entry_of(step: str, index: int, child: Child, encoder: Encoder) -> object:
+@contextmanager
+def _refusing(step: str, index: int) -> Iterator[None]:
     try:
-        entry = json.loads(pack_jobs([child.job], encoder)[0].json)
+        yield
     except (TypeError, ValueError) as error:
         raise refusal(f"Child {index} of the call {step!r} is wrong: {error}") from error
+
+
+def _entry_of(step: str, index: int, child: Child, encoder: Encoder) -> object:
+    with _refusing(step, index):
+        entry = json.loads(pack_jobs([child.job], encoder)[0].json)
     del entry["token"]  # the call stores each child once
     return entry | {"queue": child.topic}

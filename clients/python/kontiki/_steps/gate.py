@@ -10,6 +10,7 @@ from typing import TypeVar
 # Tasks that were made together with a wait get so many turns of the event loop to begin their steps.
 TURNS = 10
 ABORT_SECONDS = 0.05
+STUCK_POLLS = 20  # of ABORT_SECONDS each
 THREADS_MAX = 64  # for the requests of all coroutines. Further requests wait
 
 Result = TypeVar("Result")
@@ -27,6 +28,7 @@ class Gate:
 
     def __init__(self, aborted: threading.Event) -> None:
         self.is_closed = False
+        self._closes_when_idle = False
         self._aborted = aborted
         self._lock = threading.Lock()
         self._running = 0
@@ -46,6 +48,7 @@ class Gate:
             assert self._running >= 0
             if self._running:
                 return
+            self.is_closed = self.is_closed or self._closes_when_idle
             waiters, self._waiters = self._waiters, []
         for waiter in waiters:
             if waiter.set_running_or_notify_cancel():
@@ -54,20 +57,31 @@ class Gate:
     def close_now(self) -> None:
         self.is_closed = True
 
-    def close(self) -> None:
-        """Blocks until no step runs, or until the job is aborted. It never blocks an event loop, which runs steps."""
+    def close(self, may_be_stuck: Callable[[], bool] = lambda: False) -> None:
+        """Blocks until no step runs, or until the job is aborted. It never blocks an event loop, which runs steps.
+
+        If the steps seem to wait for the caller for a second, it returns, and the gate closes when they have ended.
+        """
         while asyncio._get_running_loop() is None and (idle := self._close_if_idle()):
+            stuck = 0
             while not futures.wait([idle], ABORT_SECONDS).done:
                 if self._aborted.is_set():
                     return self.close_now()
+                if (stuck := stuck + 1 if may_be_stuck() else 0) == STUCK_POLLS:
+                    self._closes_when_idle = True
+                    self._close_if_idle()
+                    return
         self.close_now()
 
-    async def close_async(self, turns: int = TURNS) -> None:
+    async def close_async(self, turns: int = TURNS, is_wanted: Callable[[], bool] = lambda: True) -> None:
         while not self._aborted.is_set():
             await let_tasks_begin(turns)
-            if (idle := self._close_if_idle()) is None:
+            if not is_wanted():
+                await asyncio.sleep(ABORT_SECONDS)
+            elif (idle := self._close_if_idle()) is None:
                 return
-            await asyncio.wrap_future(idle)
+            else:
+                await asyncio.wrap_future(idle)
         self.close_now()
 
     async def on_thread(self, work: Callable[[], Result]) -> Result:

@@ -1,4 +1,5 @@
 """The calls of a handler for steps, waits and children."""
+import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar, Unpack, cast, overload
@@ -8,6 +9,7 @@ from .._time import Wait
 from .children import Callee, ChildOptions, TaskJob
 from .delivery import Fields, Steps
 from .errors import ChildFailed, refusal
+from .flows import is_awaited
 from .gate import let_tasks_begin
 from .values import time_of
 
@@ -27,9 +29,10 @@ class Stepping:
     """
 
     def step(self, name: str, function: Callable[[], Value]) -> Value:
-        """Runs the function and stores its value, unless an earlier delivery has done so. An error stores nothing.
+        """Runs the function and stores its value, unless an earlier delivery has done so.
 
-        The function runs again if the worker dies before the value is stored. So make a repeat harmless.
+        An error that the handler catches is stored when the handler goes on to a further step or wait. The function
+        runs again after any other error, and if the worker dies before the value is stored. So make a repeat harmless.
         """
         steps = self._steps
         if (saved := _begin_step(steps, name, function)) is not None:
@@ -38,6 +41,7 @@ class Stepping:
         if steps.must_stop():
             steps.unwind()
         with steps.entered(is_step=True):
+            _save_caught(steps)
             with steps.running(name):
                 value = function()
             if inspect.iscoroutine(value):
@@ -57,10 +61,12 @@ class Stepping:
         """Like `step`. It awaits the function's value if it can. Several steps may run at once."""
         steps = self._steps
         if (saved := _begin_step(steps, name, function)) is not None:
-            return steps.value(saved)
+            async with steps.turn_of(saved):
+                return steps.value(saved)
         if steps.must_stop():
             await steps.unwind_async()
         with steps.entered(is_step=True):
+            await _save_caught_async(steps)
             with steps.running(name):
                 value = function()
                 if inspect.isawaitable(value):
@@ -74,8 +80,10 @@ class Stepping:
 
     async def sleep_async(self, name: str, wait: Wait) -> None:
         """Like `sleep`, without blocking the event loop."""
-        if self._steps.begin("sleep", name) is None:
+        if (saved := self._steps.begin("sleep", name)) is None:
             await self._steps.unwind_async(_wait("sleep", name, wait))
+        async with self._steps.turn_of(saved):
+            pass
 
     def wait_for(self, name: str, timeout: Wait | None = None) -> Any:
         """Returns the value of `Queue.signal`, also of an early one. Until then the job waits without a worker.
@@ -91,9 +99,10 @@ class Stepping:
         """Like `wait_for`, without blocking the event loop."""
         if (saved := self._steps.begin("signal", name)) is None:
             await self._steps.unwind_async(_wait("signal", name, timeout))
-        if saved["state"] == "timed_out":
-            await let_tasks_begin()
-        return self._steps.value(saved)
+        async with self._steps.turn_of(saved):
+            if saved["state"] == "timed_out":
+                await let_tasks_begin()
+            return self._steps.value(saved)
 
     @property
     def cursor(self) -> Any:
@@ -105,6 +114,7 @@ class Stepping:
         steps = self._steps
         steps.check_thread()
         with steps.entered():
+            _save_caught(steps)
             steps.saving_cursor(value)()
         if steps.must_stop_at_cursor():
             steps.unwind()
@@ -113,6 +123,7 @@ class Stepping:
         """Like `save_cursor`, without blocking the event loop."""
         steps = self._steps
         with steps.entered():
+            await _save_caught_async(steps)
             await steps.gate.on_thread(steps.saving_cursor(value))
         if steps.must_stop():
             await steps.unwind_async()
@@ -153,10 +164,15 @@ class Stepping:
         A child is a job of `Queue.add_many` with the field `queue`, or comes from a task's `job`.
         """
         steps = self._steps
-        request = steps.calling(step, children, timeout)
+        request = steps.calling(step, steps.begin("call", step), children, timeout)
         steps.check_thread()
         with steps.entered():
-            results = request()
+            _save_caught(steps)
+            try:
+                results = request()
+            except ChildFailed:
+                steps.let_siblings_begin()
+                raise
         if results is None:
             steps.unwind(_wait("call", step))
         return results
@@ -174,15 +190,18 @@ class Stepping:
     async def call_many_async(self, step: str, children: Iterable[object], *, timeout: Wait | None = None) -> list[Any]:
         """Like `call_many`, without blocking the event loop."""
         steps = self._steps
-        request = steps.calling(step, children, timeout)
+        saved, was_awaited = steps.begin("call", step), is_awaited(asyncio.current_task())
+        request = steps.calling(step, saved, children, timeout)
         with steps.entered():
-            try:
-                results = await steps.gate.on_thread(request)
-            except ChildFailed:
-                await let_tasks_begin()
-                raise
+            async with steps.turn_of(saved):
+                await _save_caught_async(steps)
+                try:
+                    results = await steps.gate.on_thread(request)
+                except ChildFailed:
+                    await let_tasks_begin()
+                    raise
         if results is None:
-            await steps.unwind_async(_wait("call", step))
+            await steps.unwind_async(_wait("call", step), was_awaited)
         return results
 
     @property
@@ -195,6 +214,16 @@ def _begin_step(steps: Steps, name: str, function: object) -> Fields | None:
     if not callable(function):
         raise refusal(f"The step {name!r} needs a function. Write `lambda: work()` in place of `work()`.")
     return steps.begin("step", name)
+
+
+def _save_caught(steps: Steps) -> None:
+    if save := steps.saving_caught():
+        save()
+
+
+async def _save_caught_async(steps: Steps) -> None:
+    if save := steps.saving_caught():
+        await steps.gate.on_thread(save)
 
 
 def _wait(kind: str, name: str, time: Wait | None = None) -> Fields:

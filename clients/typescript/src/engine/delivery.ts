@@ -210,8 +210,8 @@ export class DeliveredJob implements Job {
 
     /** Gives the verdict of a handler that has unwound for a wait or a stop. */
     static suspension(job: DeliveredJob): Verdict | undefined {
-        const { verdict: waits, hasLeftWait } = job.#madeSteps ?? {};
-        return waits && (waits.length > 0 ? { kind: "wait", waits, hasLeftWait } : KEEP_PLACE);
+        const waits = job.#madeSteps?.verdict;
+        return waits && (waits.length > 0 ? { kind: "wait", waits } : KEEP_PLACE);
     }
 
     get results(): Job["results"] {

@@ -22,8 +22,6 @@ export interface Verdict {
     failed_step?: FailedStep[];
     /** For the kind "wait", which has a request of its own. */
     waits?: Wait[];
-    /** The handler has not awaited them. Only a FakeClient reads it. */
-    hasLeftWait?: boolean;
 }
 
 export const TIMEOUT_REASON = "timeout";

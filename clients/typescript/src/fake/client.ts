@@ -155,7 +155,7 @@ export class FakeClient extends Client {
                 (named) => (failed = named),
             );
             if (verdict.waits) {
-                store.suspend(entry, verdict.waits, !verdict.hasLeftWait);
+                store.suspend(entry, verdict.waits);
                 return "waits";
             }
             let { result, result_error } = verdict;

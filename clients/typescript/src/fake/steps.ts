@@ -1,29 +1,17 @@
 // The steps, waits and children of a FakeClient's jobs.
 import { KontikiError, NOT_FOUND } from "../errors.js";
 import { refusal, SIGNAL_REFUSED, STEP_TOO_LARGE, type FailedStep } from "../steps/errors.js";
-import { keyOf } from "../steps/steps.js";
-import type { ChildInfo, SavedStep, StepInfo, Wait } from "../steps/types.js";
+import { keyOf } from "../steps/saved.js";
+import type { ChildInfo, SavedStep, Wait } from "../steps/types.js";
 import type { JobInfo } from "../types.js";
+import { contentsOf, savedNumbers, type Contents } from "./contents.js";
 import { isPending, type Entry, type SentJob } from "./entry.js";
 import type { Rules } from "./rules.js";
+import { publicOf, until, type Call, type Step } from "./step.js";
 
 const STEPS_MAX = 1000;
 const BYTES_MAX = 1 << 20;
 const DEPTH_MAX = 16;
-
-interface Step extends StepInfo {
-    value?: string;
-    error?: string;
-    call?: Call;
-}
-
-interface Call {
-    jobs: Entry[];
-    /** Invariant: it counts the jobs that have not ended. */
-    unfinished: number;
-    /** Its parent has ended. After a redrive, it adds the children again that were not accepted. */
-    isClosed?: boolean;
-}
 
 interface Role {
     parent: Entry;
@@ -35,6 +23,7 @@ interface Role {
 export interface SentCall {
     name: string;
     timeout?: string;
+    digest?: string;
     children: (Omit<SentJob, "token"> & { queue: string })[];
 }
 
@@ -49,6 +38,7 @@ interface Jobs {
 export class FakeSteps {
     readonly #saved = new WeakMap<Entry, Map<string, Step>>();
     readonly #roles = new WeakMap<Entry, Role>();
+    #ends = 0;
 
     constructor(private readonly jobs: Jobs) {}
 
@@ -57,20 +47,33 @@ export class FakeSteps {
     }
 
     forHandler(entry: Entry): SavedStep[] {
-        return this.#stepsOf(entry).map((step) => this.#withEnds(step));
+        const steps = this.#stepsOf(entry).toSorted((one, other) => (one.rank ?? 0) - (other.rank ?? 0));
+        return steps.map((step) => this.#withEnds(step));
     }
 
-    save(entry: Entry, { name, value }: { name?: string; value: string }): object {
-        this.#put(entry, { kind: name === undefined ? "cursor" : "step", name: name ?? "", state: "done", value });
+    save(entry: Entry, { name, value, is_error }: { name?: string; value: string; is_error?: boolean }): object {
+        const state = is_error ? "failed" : "done";
+        this.#put(entry, { kind: name === undefined ? "cursor" : "step", name: name ?? "", state, value });
         return {};
     }
 
-    call(entry: Entry, { name, timeout, children }: SentCall): SavedStep {
-        const earlier = this.#find(entry, { kind: "call", name });
-        if (earlier && !earlier.call?.isClosed) return this.#withEnds(earlier);
+    call(entry: Entry, sent: SentCall): SavedStep {
+        const earlier = this.#find(entry, { kind: "call", name: sent.name });
+        const contents = sent.children.map(contentsOf);
+        const differs = earlier?.call && earlier.digest !== sent.digest;
+        const numbers = differs ? savedNumbers(sent.name, earlier.call!.contents, contents) : [...contents.keys()];
+        const children: SentCall["children"] = [];
+        numbers.forEach((number, index) => (children[number] = sent.children[index]!));
+        const isOpen = earlier && !earlier.call?.isClosed;
+        const step = this.#withEnds(isOpen ? earlier : this.#open(entry, { ...sent, children }, contents, earlier));
+        return { ...step, children: step.children && numbers.map((number) => step.children![number]!) };
+    }
+
+    #open(entry: Entry, { name, timeout, digest, children }: SentCall, contents: Contents[], earlier?: Step): Step {
         this.#check(entry, children, timeout !== undefined);
-        const call: Call = { jobs: [], unfinished: 0 };
+        const call: Call = { jobs: [], unfinished: 0, contents: earlier?.call?.contents ?? contents };
         const step = this.#put(entry, { kind: "call", name, state: "waiting", call, ...until(timeout) });
+        step.digest = earlier?.digest ?? digest;
         call.jobs = children.map(({ queue, ...job }, index) => {
             const before = earlier?.call?.jobs[index];
             if (before && !this.#roles.get(before)?.cause) return before;
@@ -81,19 +84,17 @@ export class FakeSteps {
             return child;
         });
         if (call.unfinished === 0) this.#decide(step, call);
-        return this.#withEnds(step);
+        return step;
     }
 
-    /**
-     * Gives the reason of the entry's wait, or null if it goes on.
-     * A sleep that has lost a race is not skipped, so that a test shows how it holds up its job.
-     */
-    wait(entry: Entry, waits: Wait[], skipsSleeps: boolean): JobInfo["why"] {
+    /** Gives the reason of the entry's wait, or null if it goes on. */
+    wait(entry: Entry, waits: Wait[]): JobInfo["why"] {
         const steps = waits.map(({ kind, name, time }) => {
             const step = this.#find(entry, { kind, name });
             return step ?? this.#put(entry, { kind, name, state: "waiting", ...until(time) });
         });
-        for (const step of steps) if (step.kind === "sleep" && skipsSleeps) step.state = "done";
+        const sleeps = steps.filter(({ kind }) => kind === "sleep");
+        for (const step of sleeps.sort((one, other) => one.until_ms! - other.until_ms!)) this.#end(step, "done");
         if (steps.some(({ state }) => state !== "waiting")) return null;
         if (steps.some(({ call }) => call)) return "children";
         return steps.some(({ kind }) => kind === "signal") ? "signal" : "sleep";
@@ -106,7 +107,7 @@ export class FakeSteps {
             const why = "the job has ended, its wait has timed out, or the signal has another value";
             throw new KontikiError(`The signal '${name}' is refused: ${why}.`, { status: 409, code: SIGNAL_REFUSED });
         }
-        this.#put(entry, { ...step, kind: "signal", name, state: "done", value });
+        if (!isRepeat) this.#put(entry, { ...step, kind: "signal", name, state: "done", value });
         if (step?.state === "waiting") this.#wake(entry);
         return {};
     }
@@ -118,7 +119,7 @@ export class FakeSteps {
                 if (step.state !== "waiting" || step.until_ms === undefined) continue;
                 count++;
                 if (step.call) this.#close(step.call, "timeout");
-                else step.state = step.kind === "sleep" ? "done" : "timed_out";
+                else this.#end(step, step.kind === "sleep" ? "done" : "timed_out");
                 this.#wake(entry);
             }
         }
@@ -164,7 +165,8 @@ export class FakeSteps {
     }
 
     shown(entry: Entry): Pick<JobInfo, "steps" | "parent"> {
-        const steps = (entry.info.state === "finished" ? [] : this.#stepsOf(entry)).map(({ call, ...step }) => {
+        const steps = (entry.info.state === "finished" ? [] : this.#stepsOf(entry)).map((saved) => {
+            const [{ call }, step] = [saved, publicOf(saved)];
             if (!call) return step;
             const counts = { count: call.jobs.length, accepted: 0, failed: 0, unfinished: 0 };
             for (const child of call.jobs) counts[this.#endOf(child).state]++;
@@ -194,7 +196,7 @@ export class FakeSteps {
     }
 
     #put(entry: Entry, fields: Omit<Step, "at_ms">): Step {
-        const step = { ...fields, at_ms: Date.now() };
+        const step = { ...fields, at_ms: Date.now(), rank: ++this.#ends };
         const steps = new Map(this.#saved.get(entry)).set(keyOf(step), step);
         const bytes = steps.values().reduce((sum, { value = "" }) => sum + Buffer.byteLength(value), 0);
         if (steps.size > STEPS_MAX || bytes > BYTES_MAX) {
@@ -248,7 +250,7 @@ export class FakeSteps {
             this.#roles.get(child)!.cause = "result";
         }
         const failed = jobs.map((child) => this.#endOf(child)).filter(({ state }) => state === "failed");
-        step.state = failed[0] ? "failed" : "done";
+        this.#end(step, failed[0] ? "failed" : "done");
         const counts = `${failed.length} of ${jobs.length} children of the call ${JSON.stringify(step.name)}`;
         if (failed[0]) step.error = `${counts} have failed. The first: ${failed[0].error}`;
     }
@@ -265,13 +267,14 @@ export class FakeSteps {
         };
     }
 
-    #withEnds({ call, ...step }: Step): SavedStep {
+    #end(step: Step, state: Step["state"]): void {
+        [step.state, step.rank] = [state, ++this.#ends];
+    }
+
+    #withEnds(saved: Step): SavedStep {
+        const [{ call, digest }, step] = [saved, publicOf(saved)];
         return call && step.state !== "waiting"
-            ? { ...step, children: call.jobs.map((one) => this.#endOf(one)) }
+            ? { ...step, digest, children: call.jobs.map((one) => this.#endOf(one)) }
             : step;
     }
-}
-
-function until(duration: string | undefined): { until_ms?: number } {
-    return duration === undefined ? {} : { until_ms: Date.now() + parseInt(duration) };
 }

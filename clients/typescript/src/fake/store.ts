@@ -91,8 +91,8 @@ export class Store {
     }
 
     /** The job's handler has unwound. */
-    suspend(entry: Entry, waits: Wait[], skipsSleeps: boolean): void {
-        const why = this.steps.wait(entry, waits, skipsSleeps);
+    suspend(entry: Entry, waits: Wait[]): void {
+        const why = this.steps.wait(entry, waits);
         Object.assign(entry.info, { state: "waiting", why, progress: null });
         noteTry(entry.info, "returned");
         if (why === null) this.#makeReady(entry);

@@ -15,13 +15,14 @@ export class Burst {
     noteBegin(saved: SavedStep | undefined): void {
         if (this.#wasSeen) [this.#failed, this.#begun, this.#wasSeen] = [[], new Set(), false];
         if (saved?.kind === "call") this.#begun.add(saved.name);
-        if (saved?.state === "failed") this.#failed.push({ kind: "call", name: saved.name });
+        if (saved?.kind === "call" && saved.state === "failed") this.#failed.push({ kind: "call", name: saved.name });
         if (saved?.state === "timed_out") this.#failed.push({ kind: "signal", name: saved.name });
     }
 
     /** The call was open when the job was taken, and has failed since. */
     noteFailedCall(name: string): void {
-        if (this.#begun.has(name)) this.#failed.push({ kind: "call", name });
+        const isKnown = this.#failed.some((step) => step.kind === "call" && step.name === name);
+        if (this.#begun.has(name) && !isKnown) this.#failed.push({ kind: "call", name });
     }
 
     noteSeen(): void {

@@ -1,10 +1,11 @@
 // Turns the children of a call into its request, and its answer into their results.
+import { hash } from "node:crypto";
 import { inspect } from "node:util";
 
 import { checkQueueName } from "../checks.js";
 import { around, type Hook, type OutgoingJob } from "../hooks.js";
-import { headersIn, packJob, type Added, type AddOptions } from "../new-job.js";
-import { ChildFailed, refusal, refusing, STEP_DIFFERS, STEP_TOO_LARGE, type ChildOutcome } from "./errors.js";
+import { headersIn, jobValue, packJob, type Added, type AddOptions } from "../new-job.js";
+import { ChildFailed, refusal, refusing, STEP_TOO_LARGE, type ChildOutcome } from "./errors.js";
 import type { Child, SavedStep } from "./types.js";
 import { valueOf } from "./values.js";
 
@@ -31,6 +32,15 @@ export function checkChildren(step: string, given: Iterable<Child>, prefix: stri
         children.push(refusing(() => checkChild(child, prefix), isWrong(step, children.length)));
     }
     return children;
+}
+
+/** A replay with the same hash has the same children in the same order, so it need not ask the broker. */
+export function digestOf(step: string, children: CheckedChild[]): string {
+    const texts = children.map(({ topic, job, options }, index) => {
+        const text = () => JSON.stringify([topic, options.key, options.id, job.headers]) + jobValue(job.name, job.data);
+        return refusing(text, isWrong(step, index));
+    });
+    return hash("sha256", texts.join(), "base64");
 }
 
 /** The hooks surround the request, once for each queue. They see -1 as the partition and the offset of a child. */
@@ -66,13 +76,6 @@ export async function sendChildren(
 /** The call has ended. It throws unless all children were accepted. */
 export function resultsOf({ name, state, error, children: ends = [] }: SavedStep, children: CheckedChild[]): unknown[] {
     const call = `call ${inspect(name)}`;
-    if (ends.length !== children.length || ends.some(({ queue }, index) => queue !== children[index]!.topic)) {
-        const advice = "Compute them in a step, give the call a new name, or redrive the job from its start.";
-        throw refusal(
-            `The ${call} has other queues or another number of children than before. ${advice}`,
-            STEP_DIFFERS,
-        );
-    }
     const outcomes = ends.map((end, index) => ({
         index,
         queue: children[index]!.queue,

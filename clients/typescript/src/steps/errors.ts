@@ -49,9 +49,9 @@ export class ChildFailed extends KontikiError {
 
 brand({ Suspended, StepRefused, ChildFailed });
 
-/** A redrive repeats this step. */
+/** A redrive repeats this step. The next try already repeats one of the kind `step`. */
 export interface FailedStep {
-    kind: "signal" | "call";
+    kind: "step" | "signal" | "call";
     name: string;
 }
 

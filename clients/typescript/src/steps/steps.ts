@@ -1,19 +1,22 @@
 // The steps of one delivery of a job.
-import assert from "node:assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
 
-import { setImmediate } from "../clock.js";
 import { KontikiError, WaitTimeout } from "../errors.js";
 import { around } from "../hooks.js";
 import type { Job } from "../job.js";
 import { Aborted, LockLost } from "../worker-errors.js";
 import { Burst } from "./burst.js";
-import { checkChildren, resultsOf, sendChildren } from "./children.js";
-import { failedStepsOf, inStepTerms, refusal, STEP_DIFFERS, Suspended, withCauses, type FailedStep } from "./errors.js";
+import { CaughtErrors } from "./caught.js";
+import { checkChildren, digestOf, resultsOf, sendChildren } from "./children.js";
+import { failedStepsOf, inStepTerms, refusal, StepRefused, Suspended, withCauses, type FailedStep } from "./errors.js";
+import { Gate } from "./gate.js";
 import { send, type Link } from "./link.js";
+import { SavedSteps, type Ranked } from "./saved.js";
+import { nextTurn, Turns } from "./turns.js";
 import type { Child, SavedStep, Timeout, Wait } from "./types.js";
 import { checkName, textOf, timeOf, timeoutOf, valueOf } from "./values.js";
+import { Watched } from "./watched.js";
 
 const WAITS = "The job waits, and its handler runs again afterwards. Let this error pass.";
 const STOPS = "The worker stops, and another one continues the job. Let this error pass.";
@@ -28,30 +31,21 @@ interface Run {
 
 const inside = new AsyncLocalStorage<Run>();
 
-/** Signals have their own names. The cursor's name is empty. */
-export function keyOf({ kind, name }: Pick<SavedStep, "kind" | "name">): string {
-    return `${kind === "signal" ? "signal" : "step"} ${name}`;
-}
-
-function nextTurn(): Promise<void> {
-    return new Promise((resolve) => setImmediate(resolve));
-}
+/** Gives the promise that the handler has got for a step. */
+type Outcome = () => Watched<unknown>;
 
 export class Steps {
     /** Once the handler has ended with `Suspended`: the entries of its wait. It is empty for a stop. */
     verdict?: Wait[];
-    /** The handler has returned without awaiting its wait, as after a race. */
-    hasLeftWait = false;
-    #saved: Map<string, Pick<SavedStep, "kind" | "name" | "state"> & Partial<SavedStep>>;
-    readonly #used = new Set<string>();
-    readonly #waits: Wait[] = [];
+    #saved: SavedSteps;
+    readonly #waits = new Map<Wait, Outcome>();
     readonly #failures = new Set<unknown>();
     #failureBesideWait?: { error: unknown };
     readonly #openCalls: Wait[] = [];
     readonly #burst = new Burst();
-    #running = 0;
-    /** Invariant: it is unset while no step runs. */
-    #idle?: PromiseWithResolvers<void>;
+    readonly #caught = new CaughtErrors();
+    readonly #turns = new Turns();
+    readonly #gate = new Gate();
     /** The handler has got `Suspended`, so no further step may run. */
     #isUnwinding = false;
     #isStopped = false;
@@ -64,18 +58,17 @@ export class Steps {
         private readonly receipt: string,
         saved: SavedStep[] = [],
     ) {
-        this.#saved = new Map(saved.map((step) => [keyOf(step), step]));
+        this.#saved = new SavedSteps(saved);
     }
 
     /** For steps that were too large for the take. */
     async read(): Promise<void> {
         const { steps } = await this.#send<{ steps: SavedStep[] }>("steps", { action: "read" });
-        this.#saved = new Map(steps.map((step) => [keyOf(step), step]));
+        this.#saved = new SavedSteps(steps);
     }
 
     get cursor(): unknown {
-        const saved = this.#saved.get(keyOf({ kind: "cursor", name: "" }));
-        return valueOf("The cursor", saved?.value, saved?.value_base64);
+        return this.#saved.cursor;
     }
 
     step(name: string, work: () => unknown): Promise<unknown> {
@@ -85,41 +78,48 @@ export class Steps {
             if (typeof work !== "function") {
                 throw refusal(`The step ${inspect(name)} needs a function, such as () => work().`);
             }
-            if (saved) return valueOf(subject, saved.value, saved.value_base64);
+            if (saved) return this.#inTurn(saved, () => this.#valueOf(subject, saved));
             if (this.#mustStop()) await this.#unwind();
-            return this.#entered(async () => {
-                const value = textOf(subject, await this.#run(name, work));
-                const answer = await this.#send<Partial<SavedStep>>("steps", { action: "save", name, value });
-                return valueOf(subject, answer.value ?? value, answer.value_base64);
-            }).catch((error: unknown) => {
-                if (this.#waits.length > 0 && !(error instanceof Suspended)) this.#failureBesideWait ??= { error };
-                throw error;
-            });
+            return this.#gate
+                .entered(async () => {
+                    if (this.#caught.hasUnsaved) await this.#saveCaught();
+                    const value = textOf(subject, await this.#run(name, work));
+                    const answer = await this.#send<Partial<SavedStep>>("steps", { action: "save", name, value });
+                    return valueOf(subject, answer.value ?? value, answer.value_base64);
+                })
+                .catch((error: unknown) => {
+                    const hasWait = this.#waits.values().some((outcome) => outcome().isAwaited);
+                    if (hasWait && !(error instanceof Suspended)) this.#failureBesideWait ??= { error };
+                    throw error;
+                });
         });
     }
 
     sleep(name: string, waitMs: number | Date): Promise<void> {
-        return this.#watched(async () => {
-            if (!this.#begin("sleep", name)) await this.#unwind({ kind: "sleep", name, time: timeOf(name, waitMs) });
+        return this.#watched(async (outcome) => {
+            const saved = this.#begin("sleep", name);
+            if (saved) await this.#inTurn(saved, () => {});
+            else await this.#wait({ kind: "sleep", name, time: timeOf(name, waitMs) }, outcome);
         });
     }
 
     waitFor(name: string, options: Timeout = {}): Promise<unknown> {
-        return this.#watched(async () => {
+        return this.#watched(async (outcome) => {
             const saved = this.#begin("signal", name);
-            if (!saved) return this.#unwind({ kind: "signal", name, time: timeoutOf(name, options) });
-            const subject = `The signal ${inspect(name)}`;
-            if (saved.state === "done") return valueOf(subject, saved.value, saved.value_base64);
-            throw Object.assign(new WaitTimeout(`${subject} has not come before its timeout.`), { step: name });
+            if (!saved) return this.#wait({ kind: "signal", name, time: timeoutOf(name, options) }, outcome);
+            return this.#inTurn(saved, () => this.#valueOf(`The signal ${inspect(name)}`, saved));
         });
     }
 
     saveCursor(given: unknown): Promise<void> {
         return this.#watched(async () => {
             if (!this.#outer) this.#checkOpen();
-            const cursor = { kind: "cursor", name: "", state: "done", value: textOf("The cursor", given) } as const;
-            await this.#entered(() => this.#send("steps", { action: "save_cursor", value: cursor.value }));
-            this.#saved.set(keyOf(cursor), cursor);
+            const value = textOf("The cursor", given);
+            await this.#gate.entered(async () => {
+                await this.#saveCaught();
+                await this.#send("steps", { action: "save_cursor", value });
+            });
+            this.#saved.setCursor(value);
             if (this.#mustStop()) await this.#unwind();
         });
     }
@@ -130,18 +130,24 @@ export class Steps {
         options: Timeout,
         pick: (all: unknown[]) => Value,
     ): Promise<Value> {
-        return this.#watched(async () => {
+        return this.#watched(async (outcome) => {
             const saved = this.#begin("call", name);
             const timeout = timeoutOf(name, options);
             const children = checkChildren(name, given, this.link.caller.prefix);
+            const digest = digestOf(name, children);
             const request = async (entries: object[]) => {
-                const { step } = await this.#send<{ step: SavedStep }>("call", { name, timeout, children: entries });
+                if (this.#caught.hasUnsaved) await this.#saveCaught();
+                const body = { name, timeout, digest, children: entries };
+                const { step } = await this.#send<{ step: SavedStep }>("call", body);
                 if (step.state === "waiting") this.#openCalls.push({ kind: "call", name });
                 if (step.state === "failed") this.#burst.noteFailedCall(name);
                 return step;
             };
-            const step = saved ?? (await this.#entered(() => sendChildren(name, children, this.link.hooks, request)));
-            if (step.state === "waiting") await this.#unwind({ kind: "call", name });
+            const ask = () => sendChildren(name, children, this.link.hooks, request);
+            const step = await (saved
+                ? this.#inTurn(saved, saved.digest === digest ? () => saved : ask)
+                : this.#gate.entered(ask));
+            if (step.state === "waiting") await this.#wait({ kind: "call", name }, outcome);
             return pick(resultsOf(step, children));
         });
     }
@@ -150,49 +156,55 @@ export class Steps {
     async end(failure?: { error: unknown }): Promise<void> {
         const hasUnwound = this.#isUnwinding;
         this.#isOver = true;
-        while (this.#running > 0) await this.#nextIdle();
+        await this.#gate.whenIdle();
         if (this.#lost) throw this.#lost;
         if (failure && this.#openCalls.length > 0 && failedStepsOf(failure.error).length > 0) {
             // A rejection would cancel the children of the other calls. The error comes again when they have ended.
             this.verdict = this.#openCalls;
             throw this.#suspension();
         }
-        if (this.#waits.length === 0 && !this.#isStopped) return;
+        // The waits that have lost a race end with the job. So would the children of a call that was never awaited.
+        const hasForgottenCall = this.#waits
+            .entries()
+            .some(([{ kind }, outcome]) => kind === "call" && !outcome().isUsed);
+        if (!hasUnwound && !hasForgottenCall && !this.#isStopped) return;
         // The failure of a step must not stay hidden for as long as a wait beside it lasts.
         if (failure && !(hasUnwound && withCauses(failure.error).isDisjointFrom(this.#failures))) return;
         if (this.#failureBesideWait) throw this.#failureBesideWait.error;
-        this.hasLeftWait = !hasUnwound;
-        this.verdict = this.#isStopped ? [] : this.#waits;
+        this.verdict = this.#isStopped ? [] : [...this.#waits.keys()];
         throw failure?.error instanceof Suspended ? failure.error : this.#suspension();
     }
 
-    /** A redrive repeats them. */
+    /** A redrive repeats them, and the next try repeats those with a saved error. */
     failedSteps(error: unknown): FailedStep[] {
-        const isUnreached = (step: Pick<SavedStep, "kind" | "name">) =>
-            (step.kind === "step" || step.kind === "call") && !this.#used.has(keyOf(step));
-        return this.#burst.behind(error, this.#saved.values().some(isUnreached));
+        return [...this.#burst.behind(error, this.#saved.hasUnreached), ...this.#caught.behind(error)];
     }
 
     /** Gives the step if an earlier delivery has ended it. */
-    #begin(kind: SavedStep["kind"], name: string): SavedStep | undefined {
+    #begin(kind: SavedStep["kind"], name: string): Ranked | undefined {
         checkName(name);
-        const key = keyOf({ kind, name });
         if (this.#outer) {
             const names = `The step ${inspect(name)} is inside the step ${inspect(this.#outer.name)}.`;
             throw refusal(`${names} Steps cannot be nested.`);
         }
         this.#checkOpen();
-        if (this.#used.has(key)) {
-            throw refusal(`The name ${inspect(name)} is used for two steps. In a loop, add the item's id to it.`);
-        }
-        this.#used.add(key);
-        const saved = this.#saved.get(key) as SavedStep | undefined;
-        if (saved && saved.kind !== kind) {
-            const change = `The job has saved ${inspect(name)} as a ${saved.kind}, and it is now a ${kind}.`;
-            throw refusal(`${change} Give it a new name, or redrive the job from its start.`, STEP_DIFFERS);
-        }
+        const saved = this.#saved.use({ kind, name });
         this.#burst.noteBegin(saved);
         return saved?.state === "waiting" ? undefined : saved;
+    }
+
+    #inTurn<Value>({ rank }: Ranked, work: () => Value | Promise<Value>): Promise<Value> {
+        return this.#gate.entered(() => this.#turns.take(rank, work));
+    }
+
+    #valueOf(subject: string, { name, state, value, value_base64 }: SavedStep): unknown {
+        if (state === "failed") throw this.#caught.replay(name, value as string);
+        if (state === "done") return valueOf(subject, value, value_base64);
+        throw Object.assign(new WaitTimeout(`${subject} has not come before its timeout.`), { step: name });
+    }
+
+    #saveCaught(): Promise<void> {
+        return this.#caught.save((name, value) => this.#send("steps", { action: "save", name, value, is_error: true }));
     }
 
     get #outer(): Run | undefined {
@@ -220,43 +232,29 @@ export class Steps {
             );
             if (run.isInterrupted) throw this.#suspension();
             return value;
+        } catch (error) {
+            const isOwn = error instanceof Suspended || error instanceof Aborted || error instanceof StepRefused;
+            if (!isOwn && !this.job.signal.aborted) this.#caught.note(name, error);
+            throw error;
         } finally {
             run.hasEnded = true;
         }
     }
 
-    /** No wait unwinds the handler during the work. */
-    async #entered<Value>(work: () => Promise<Value>): Promise<Value> {
-        this.#running++;
-        try {
-            return await work();
-        } finally {
-            assert(--this.#running >= 0);
-            if (this.#running === 0) {
-                this.#idle?.resolve();
-                this.#idle = undefined;
-            }
-        }
+    #wait(wait: Wait, outcome: Outcome): Promise<never> {
+        this.#waits.set(wait, outcome);
+        return this.#unwind(() => outcome().isAwaited && !this.#isOver);
     }
 
-    #nextIdle(): Promise<void> {
-        return (this.#idle ??= Promise.withResolvers()).promise;
-    }
-
-    /** Rejects once no step has run for a turn of the event loop. Without a wait, the cause is the worker's stop. */
-    async #unwind(wait?: Wait): Promise<never> {
-        if (wait) this.#waits.push(wait);
-        const outer = this.#outer;
+    /** Rejects once no step has run for a turn of the event loop, and the handler awaits the outcome. */
+    async #unwind(isAwaited = () => true): Promise<never> {
+        if (this.#caught.hasUnsaved) await this.#gate.entered(() => this.#saveCaught());
+        const [outer, close] = [this.#outer, () => void (this.#isUnwinding = true)];
         if (outer) {
             // A step that saves the cursor can stop there. It cannot wait for its own end, and must save no value.
             outer.isInterrupted = true;
-        } else {
-            do {
-                if (this.#running > 0) await this.#nextIdle();
-                await nextTurn();
-            } while (this.#running > 0);
-        }
-        this.#isUnwinding = true;
+            close();
+        } else await this.#gate.closeWhenQuiet(isAwaited, close);
         throw this.#suspension();
     }
 
@@ -268,18 +266,19 @@ export class Steps {
      * A handler may begin several steps, and unwind before it has awaited all. An unhandled rejection would end the
      * process, so the outcome of a wait or of a lock never counts as one. Other errors count until the handler's end.
      */
-    #watched<Value>(work: () => Promise<Value>): Promise<Value> {
-        const outcome: Promise<Value> = work().catch(async (error: unknown) => {
+    #watched<Value>(work: (outcome: Outcome) => Promise<Value>): Promise<Value> {
+        const inner = work(() => outcome).catch(async (error: unknown) => {
             const hasFailed = failedStepsOf(error).length > 0;
             if (hasFailed) {
-                await this.#entered(nextTurn); // the steps beside it begin first, and no wait overtakes it
+                await this.#gate.entered(nextTurn); // the steps beside it begin first, and no wait overtakes it
                 this.#burst.noteSeen();
             }
             if (!(error instanceof Suspended)) this.#failures.add(error);
             const isOwn = error instanceof Suspended || error instanceof Aborted || hasFailed;
-            if (isOwn || this.#isOver || error === this.#failureBesideWait?.error) outcome.catch(() => {});
+            if (isOwn || this.#isOver || error === this.#failureBesideWait?.error) outcome.ignoreRejection();
             throw error;
         });
+        const outcome: Watched<Value> = new Watched(inner, this.#gate.noteUse);
         return outcome;
     }
 

@@ -81,8 +81,9 @@ interface CallMany {
  */
 export interface Stepping {
     /**
-     * Runs the function and stores its value, unless an earlier delivery has done so. An error stores nothing.
-     * Several steps may run at once. A function runs again if the worker dies before its value is stored.
+     * Runs the function and stores its value, unless an earlier delivery has done so. Several steps may run at once.
+     * An error that the handler catches is stored when the handler goes on to a further step or wait.
+     * A function runs again after any other error, and if the worker dies before its value is stored.
      */
     readonly step: <Value>(name: string, work: () => Value) => Promise<Stored<Awaited<Value>>>;
     /** Lets the job wait without a worker, for this time or until this date. The first call fixes the end. */
@@ -151,6 +152,8 @@ export interface ChildInfo {
 export interface SavedStep extends StepInfo {
     children?: Omit<ChildInfo, "index">[];
     error?: string;
+    /** The children of the call's first request had this hash. */
+    digest?: string;
 }
 
 /** @internal One entry of the verdict of a job that waits. */
