@@ -9,7 +9,18 @@ import { jobButtons } from "./job-changes.js";
 import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.js";
 import { fetchPage } from "./job-pages.js";
 import { progressOf } from "./job-reports.js";
-import { findJob, lockOf, nameOf, openDeadJob, outcomeOf, priorityOf, stateOf, triesOf, verbOf, waitOf } from "./job-view.js";
+import {
+  findJob,
+  lockOf,
+  nameOf,
+  openDeadJob,
+  outcomeOf,
+  priorityOf,
+  stateOf,
+  triesOf,
+  verbOf,
+  waitOf,
+} from "./job-view.js";
 import { cursorPager } from "./list.js";
 import { lineOf } from "./message-view.js";
 import { explain, routes, toast } from "./page.js";

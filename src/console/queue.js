@@ -191,7 +191,11 @@ export function show(page) {
   const remember = () => {
     const shown = batches.isOpen ? { tab: "batches", batch: batches.wanted || undefined } : list.filter;
     // The cursors are too long for an address. The browser keeps them for its Back button.
-    history.replaceState((batches.isOpen ? batches : list).cursors, "", `${page.base}?${filterQuery({ ...shown, span: course.span })}`);
+    history.replaceState(
+      (batches.isOpen ? batches : list).cursors,
+      "",
+      `${page.base}?${filterQuery({ ...shown, span: course.span })}`,
+    );
   };
   const turn = () => {
     remember();
@@ -205,7 +209,11 @@ export function show(page) {
     for (const part of [reasons, errors, keys]) part.expire();
     refresh();
   };
-  const list = new JobList(name, (hasChanged) => (hasChanged ? reload() : turn()), (filter) => choose(filter));
+  const list = new JobList(
+    name,
+    (hasChanged) => (hasChanged ? reload() : turn()),
+    (filter) => choose(filter),
+  );
   let asked = askedFilter(page.query);
   if (asked) list.turnTo(asked, history.state ?? []);
   if (batches.isOpen) batches.cursors = history.state ?? [];

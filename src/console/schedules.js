@@ -27,7 +27,9 @@ function intervalText(ms) {
 
 /** @param {ChangedSchedule} schedule */
 const nextTimes = ({ next_times_ms }) =>
-  next_times_ms.length > 0 ? ` Its next times are ${next_times_ms.map((ms) => `${timeText(ms)} ${zone(ms)}`).join(", ")}.` : "";
+  next_times_ms.length > 0
+    ? ` Its next times are ${next_times_ms.map((ms) => `${timeText(ms)} ${zone(ms)}`).join(", ")}.`
+    : "";
 
 /** @param {string} queue @param {() => void} done @param {Schedule} [old] the one that is changed */
 function defineSchedule(queue, done, old) {
