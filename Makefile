@@ -293,7 +293,7 @@ kafka-support: setup-build
 
 beside-kafka: setup-build setup-test setup-clients
 	@$(call build,release,kontiki)
-	@for test in topics records groups transactions made_anew over_time tiered_source; do \
+	@for test in topics records groups transactions made_anew over_time tiered_source console_mirror; do \
 	  KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/kafka/$$test.py || exit; done
 	@for version in newest old; do for test in moving mirroring teams; do \
 	  KAFKA_VERSION=$$version KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/kafka/$$test.py || exit; done; done

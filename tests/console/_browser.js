@@ -1,9 +1,10 @@
-// Debian's Chromium and the brokers that _node.py has started, for the tests and for bench/console.js.
+// Debian's browser and the brokers that _node.py has started, for the tests and for bench/console.js.
 //
 // CONSOLE_FILES=src/console serves these files in place of those in the binary, so that a change needs no build.
+// CONSOLE_BROWSER=firefox takes Firefox in place of Chromium.
 import assert from "node:assert/strict";
 import { execFile, execFileSync } from "node:child_process";
-import { chromium } from "playwright-core";
+import { chromium, firefox } from "playwright-core";
 
 /** @import {Browser, BrowserContextOptions, Locator, Page} from "playwright-core" */
 
@@ -32,9 +33,15 @@ export function produce(topic, records) {
   return kontiki(`produce ${topic} --input json`, { input: records.map((one) => `${JSON.stringify(one)}\n`).join("") });
 }
 
+/** @param {string} program */
+const pathOf = (program) => execFileSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).trim();
+
 export function launch() {
-  const executablePath =
-    process.env.CHROMIUM ?? execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+  const wanted = process.env.CONSOLE_BROWSER ?? "chromium";
+  // This channel drives an unpatched Firefox, by WebDriver BiDi.
+  if (wanted === "firefox") return firefox.launch({ channel: "moz-firefox", executablePath: pathOf("firefox-esr") });
+  assert.equal(wanted, "chromium", "CONSOLE_BROWSER must be chromium or firefox");
+  const executablePath = process.env.CHROMIUM ?? pathOf("chromium");
   return chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
 }
 
@@ -153,6 +160,11 @@ export class Tab {
     const chunks = [];
     for await (const chunk of await download.createReadStream()) chunks.push(chunk);
     return Buffer.concat(chunks);
+  }
+
+  /** Saves a picture in the folder that SCREENSHOTS names, if it is set. @param {string} name */
+  async picture(name) {
+    if (process.env.SCREENSHOTS) await this.page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png` });
   }
 
   /** Fails if the steps do, or if the page has a fault meanwhile. @param {(tab: Tab) => Promise<void>} steps */
