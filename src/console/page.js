@@ -1,5 +1,5 @@
 // The life of a page: its address, its polls, and the place where its errors are shown.
-import { withQuery } from "./api.js";
+import { ApiError, withQuery } from "./api.js";
 import { byId, h, update } from "./dom.js";
 
 /** @import {Query} from "./api.js" */
