@@ -1,7 +1,7 @@
 // The pages stay right after the minute for which a leader remembers a worker, and after a chart's first sample.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { brokers, inTab, kontiki, launch } from "./_browser.js";
 import { addJobs, call, seeAdds } from "./_jobs.js";
@@ -17,7 +17,6 @@ async function until(queue, holds) {
 }
 
 const browser = await launch();
-after(() => browser.close());
 for (const queue of ["urgent", "bulk", "first", "second", "done", "left"]) {
   await kontiki(`queue create ${queue} --lock 1h`);
   await addJobs(queue, 40);
@@ -49,3 +48,5 @@ await test("the day and the week keep the adds of a queue's first minute", () =>
     await addJobs("bulk", 20);
     await seeAdds(tab, "bulk", 60);
   }));
+
+await browser.close();

@@ -2,11 +2,10 @@
 //
 // SCREENSHOTS=folder saves a picture of the mirror's page.
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { brokers, inTab, launch } from "./_browser.js";
 
 const browser = await launch();
-after(() => browser.close());
 
 await test("a mirror shows each topic's state, and is promoted", () =>
   inTab(browser, brokers[0].url, async (tab) => {
@@ -66,3 +65,5 @@ await test("a mirror whose topics all clash can be deleted", () =>
     await tab.confirm("Delete");
     await tab.sees("There are no mirrors");
   }));
+
+await browser.close();

@@ -2,14 +2,13 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { Tab, brokers, kontiki, launch, produce } from "./_browser.js";
 import { addDeadJobs, addJobs, call, seeAdds } from "./_jobs.js";
 
 const HOUR_MS = 3_600_000;
 
 const browser = await launch();
-after(() => browser.close());
 const tab = await Tab.open(browser, brokers[0].url);
 const { page } = tab;
 await page.clock.install();
@@ -178,3 +177,5 @@ await step("a topic that does not exist offers no change", async () => {
   await tab.go("topics/history/messages");
   await buttons("Send message").waitFor();
 });
+
+await browser.close();
