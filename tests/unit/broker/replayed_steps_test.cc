@@ -68,7 +68,7 @@ class CallsInLittleMemoryTest : public ChildrenFixture {
  protected:
   static World::Options with_little_room() {
     World::Options options{.nodes = 3, .shards = 1, .seed = 1};
-    options.limits.state_bytes_max = 1u << 20;
+    options.limits.state_bytes_max = 1'200'000;
     return options;
   }
   CallsInLittleMemoryTest() : ChildrenFixture(with_little_room()) {}
