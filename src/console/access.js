@@ -32,11 +32,10 @@ function setPassword(existing, done) {
     fields: [
       existing === null && field("Name", input("name", { required: true })),
       field("Password", input("password", { type: "password", required: true, autocomplete: "new-password" })),
-      existing === null && muted("If the user exists, this replaces the password."),
     ],
     action: "Save",
     change: ({ name, password }) =>
-      send("PUT", withQuery("api/user", { name: existing ?? name }), { password }).then(() => "The user is saved."),
+      send("PUT", withQuery("api/user", { name: existing ?? name }), { password, must_exist: existing !== null }).then(() => "The user is saved."),
     done,
   });
 }
@@ -68,7 +67,7 @@ function addRule(done) {
       ),
       fieldRow(
         field("Resource", select("resource", RESOURCES)),
-        field("Name", input("name", { placeholder: "* for all" })),
+        field("Name", input("name", { placeholder: "* for all, or a prefix as shop.*" })),
       ),
       checkbox("prefix", "Also every name that begins with this one"),
     ],
@@ -79,7 +78,8 @@ function addRule(done) {
         name: rule.resource === "cluster" ? "kafka-cluster" : name,
         is_prefix: prefix !== undefined,
         allow: effect === "allow",
-      }).then(() => "The rule is added."),
+      }).then(
+(added) => `The rule is added${added.is_prefix ? `, for all names that begin with ${added.name}` : ""}.`),
     done,
   });
 }

@@ -4,6 +4,8 @@
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query */
 
 const ANSWER_MS_MAX = 40_000;
+// A partition knows a token for so long.
+const REPEAT_MS = 120_000;
 const LINE_CHARACTERS_MAX = 32 << 20;
 
 /** The broker's last answer about this browser. @type {Session} */
@@ -115,6 +117,41 @@ export async function rightsOn(about, signal) {
 export async function send(method, url, body) {
   session.token = (await get("api/session")).token; // a broker that has restarted has another one
   return (await request(method, url, body, AbortSignal.timeout(ANSWER_MS_MAX))).json();
+}
+
+/** The marks of requests that have failed, and may have had their effect. @type {Map<string, any>} */
+const doubts = new Map();
+
+/**
+ * Makes a request that adds something. If it fails, its repeat gets the same mark, by which the broker adds nothing twice.
+ * @template Mark, Answer
+ * @param {unknown[]} what tells a repeat @param {() => Mark | Promise<Mark>} newMark
+ * @param {(mark: Mark) => Promise<Answer>} request
+ */
+export async function once(what, newMark, request) {
+  const key = JSON.stringify(what);
+  if (!doubts.has(key)) {
+    const mark = await newMark();
+    doubts.set(key, mark);
+    setTimeout(() => doubts.get(key) === mark && doubts.delete(key), REPEAT_MS);
+  }
+  const answer = await request(doubts.get(key)).catch((error) => {
+    if (error.status === 0 || error.status >= 500) {
+      error.message += " It may have arrived. If you send it again within two minutes, it is added only once.";
+    }
+    throw error;
+  });
+  doubts.delete(key);
+  return answer;
+}
+
+/** @param {string} topic @param {object} message @param {Query} [query] @returns {Promise<import("#api").Place>} */
+export function produce(topic, message, query) {
+  return once(
+    [topic, message, query],
+    () => crypto.getRandomValues(new Uint32Array(4)).join("-"),
+    (token) => send("POST", withQuery(topicPath(topic, "/messages"), { ...query, token }), message),
+  );
 }
 
 /**

@@ -1,4 +1,5 @@
-// Fields, and the dialogs that ask before a change.
+// Fields, and the dialogs that ask before a change. A change takes what its dialog has shown, and a second click adds
+// nothing to it.
 import { h, replace } from "./dom.js";
 import { explain, toast } from "./page.js";
 import { actions, button, notice } from "./widgets.js";
@@ -8,6 +9,31 @@ import { actions, button, notice } from "./widgets.js";
 
 // These fields take a name or an id, which people paste with blanks around it. In keys and data each blank counts.
 const NAMES = /^(name|job_name|typed|id|batch|after|queue|topic|user|host|from|zone|pattern|exclude)$/;
+// The second click of a double click comes sooner.
+const REST_MS = 500;
+
+/** Buttons and rows take no click while it is set. @type {object | null} */
+let resting = null;
+
+/** @param {object | null} reason */
+function setResting(reason) {
+  resting = reason;
+  document.body.classList.toggle("resting", reason !== null);
+}
+addEventListener("hashchange", () => setResting(null));
+
+/** After a click, another button may move under the pointer. @param {Promise<unknown>} work must not fail */
+async function restAfter(work = Promise.resolve()) {
+  setResting(work);
+  await work;
+  await new Promise((resolve) => setTimeout(resolve, REST_MS));
+  if (resting === work) setResting(null);
+}
+
+/** Runs the work of a button that asks nothing, unless another one has just run. @param {() => Promise<unknown>} work */
+export function act(work) {
+  if (!resting) restAfter(work().catch((error) => toast(explain(error))));
+}
 
 /** @param {HTMLFormElement} form @returns {Values} */
 export function valuesOf(form) {
@@ -41,6 +67,20 @@ export function select(name, options, chosen) {
       return h("option", { value, selected: value === chosen }, text);
     }),
   );
+}
+
+/**
+ * The unit of `amount`. If the old value has none, the user must choose one for any amount above 0.
+ * @param {string} name @param {[string, number][]} units @param {number | undefined} size @param {HTMLInputElement} amount
+ */
+export function unitSelect(name, units, size, amount) {
+  /** @type {[string, string][]} */
+  const options = units.map(([unit, one]) => [String(one), unit]);
+  const control = select(name, size ? options : [["", "unit"], ...options], String(size));
+  const follow = () => (control.required = Number(amount.value) > 0);
+  amount.addEventListener("input", follow);
+  follow();
+  return control;
 }
 
 export function prioritySelect(chosen = "normal") {
@@ -110,6 +150,8 @@ export function openDialog(title, kind, ...children) {
  * @property {string} action the text of the button
  * @property {boolean} [destroys] colours the button as a warning
  * @property {(values: Values) => Promise<Child>} [preview] tells the effect; the user sees it before each change
+ * @property {(values: Values) => Promise<Child>} [warning] in place of a preview: only if it has a result, the user
+ *   sees that and must confirm again
  * @property {(values: Values, progress: (sentence: string) => boolean) => Promise<string>} change returns the
  *   confirmation.
  *   `progress` shows a sentence, and tells whether the dialog is still open.
@@ -117,21 +159,25 @@ export function openDialog(title, kind, ...children) {
  */
 
 /** Asks in a dialog, and makes the change. A failure stays in the dialog. @param {Question} question */
-export function ask({ title, fields, action, destroys, preview, change, done }) {
+export function ask({ title, fields, action, destroys, preview, warning, change, done }) {
   const outcome = h("div", { class: "stack", "aria-live": "polite" });
   const submit = h("button");
   let previewed = ""; // the values whose effect is on the screen
-  const isConfirming = () => !preview || previewed === JSON.stringify(valuesOf(form));
+  const isShown = () => previewed === JSON.stringify(valuesOf(form));
+  const isConfirming = () => !preview || isShown();
   const labelButton = () => {
     replace(submit, isConfirming() ? action : "Preview");
     submit.className = destroys && isConfirming() ? "primary danger" : "primary";
   };
   const step = async () => {
     const values = valuesOf(form);
-    if (preview && !isConfirming()) {
-      replace(outcome, await preview(values));
+    const effect = !isShown() && (await (preview ?? warning)?.(values));
+    if (effect) {
+      replace(outcome, effect);
+      outcome.scrollIntoView({ block: "nearest" });
       previewed = JSON.stringify(values);
-      return;
+      labelButton();
+      return restAfter();
     }
     toast(
       await change(values, (sentence) => {
@@ -140,6 +186,7 @@ export function ask({ title, fields, action, destroys, preview, change, done }) 
       }),
     );
     dialog.close();
+    restAfter();
     done();
   };
   const form = h(
@@ -155,9 +202,11 @@ export function ask({ title, fields, action, destroys, preview, change, done }) 
         event.preventDefault();
         if (submit.ariaDisabled) return;
         submit.ariaDisabled = "true"; // a disabled button would lose the focus
-        await step().catch((error) =>
-          dialog.open ? replace(outcome, notice("bad", explain(error))) : toast(explain(error)),
-        );
+        await step().catch((error) => {
+          previewed = "";
+          if (dialog.open) replace(outcome, notice("bad", explain(error)));
+          else toast(explain(error));
+        });
         submit.ariaDisabled = null;
         labelButton();
       },
@@ -168,4 +217,21 @@ export function ask({ title, fields, action, destroys, preview, change, done }) 
   );
   labelButton();
   const dialog = openDialog(title, "", form);
+  restAfter();
+}
+
+/**
+ * Lets the broker tell the effect of a change, and then asks. A sentence in place of the question says that there is
+ * nothing to change.
+ * @template Effect @param {() => Promise<Effect>} look @param {(effect: Effect) => Question | string} questionOf
+ */
+export function askAbout(look, questionOf) {
+  act(async () => {
+    const page = location.hash;
+    const slow = setTimeout(() => toast("Finding out what this changes…"), 1000);
+    const question = questionOf(await look().finally(() => clearTimeout(slow)));
+    if (location.hash !== page || document.querySelector("dialog[open]")) return;
+    if (typeof question === "string") toast(question);
+    else ask(question);
+  });
 }

@@ -1,9 +1,10 @@
 // One group: its lag over time, its members, and its position in each partition.
-import { get, send, withQuery } from "./api.js";
+import { get } from "./api.js";
 import { Chart } from "./chart.js";
+import { askToDelete } from "./deletion.js";
 import { h, replace, update } from "./dom.js";
 import { TIME_UNITS, UNKNOWN, count, duration, plural, rounded } from "./format.js";
-import { ask, checkbox, openDialog } from "./forms.js";
+import { openDialog } from "./forms.js";
 import { GROUP_TYPES, queueStatsOf, stateBadge, workerCount } from "./groups.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
@@ -157,32 +158,16 @@ function memberSection(members) {
 
 /** @param {Group} group */
 function deleteGroup({ name, subscription }) {
-  const box = "Also give up unfinished events";
-  ask({
-    title: ["Delete ", named(name)],
-    fields: [
-      h("p", {}, "This deletes the positions of the group. The messages stay in their topics."),
-      subscription &&
-        notice(
-          "warn",
-          h("strong", {}, "This is a subscription. "),
-          "If its service starts again, it creates a new one, which by default runs all stored events again.",
-          !!subscription.dead && ` Until then, a redrive keeps its ${plural(subscription.dead, "dead letter")}.`,
-        ),
-      subscription && checkbox("force", box),
-    ],
-    action: "Delete",
-    destroys: true,
-    change: async ({ force }) => {
-      const path = withQuery("api/group", { name, force: force && true });
-      const { warning = "" } = await send("DELETE", path).catch((error) => {
-        error.message = error.message.replace(/add --force.*/, `tick "${box}".`);
-        throw error;
-      });
-      return `The group is deleted. ${warning}`.trim();
-    },
-    done: () => location.assign("#/consumers"),
-  });
+  askToDelete("group", name, () => [
+    h("p", {}, "This deletes the positions of the group. The messages stay in their topics."),
+    subscription &&
+      notice(
+        "warn",
+        h("strong", {}, "This is a subscription. "),
+        "If its service starts again, it creates a new one, which by default runs all stored events again.",
+        !!subscription.dead && ` Until then, a redrive keeps its ${plural(subscription.dead, "dead letter")}.`,
+      ),
+  ]);
 }
 
 /** @param {import("./page.js").Page} page */

@@ -1,12 +1,12 @@
 // The buttons that run, unlock, cancel, redrive and drop one job or a selection.
-import { queuePath, rights, send, session } from "./api.js";
+import { get, queuePath, rights, send, session } from "./api.js";
 import { handleLetters } from "./dead-letters.js";
 import { h } from "./dom.js";
 import { count, plural } from "./format.js";
-import { ask } from "./forms.js";
+import { act, ask } from "./forms.js";
 import { CANCELLED_MEMBER, SKIPPED_WAIT } from "./job-filter.js";
 import { nameOf } from "./job-view.js";
-import { explain, toast } from "./page.js";
+import { toast } from "./page.js";
 import { button, named, notice } from "./widgets.js";
 
 /** @import {ChangedJobs, Job} from "#api" */
@@ -35,6 +35,19 @@ async function change(verb, past, jobs, more) {
   return `${plural(changed, "job")} ${changed === 1 ? "is" : "are"} ${past}.${rest}`;
 }
 
+/**
+ * The same for a lock or a wait. A job that has been delivered again since has another one, which the user has not seen.
+ * @param {"run" | "release"} verb @param {string} past @param {Job[]} jobs
+ */
+async function changeIfSame(verb, past, jobs) {
+  const deliveryOf = (/** @type {Job} */ job) => `${job.state} ${job.delivery_count} ${job.started_ms}`;
+  const now = await Promise.all(
+    jobs.map(({ topic, partition, offset }) => get(queuePath(topic, "/job"), { partition, offset })),
+  );
+  if (jobs.every((job, index) => deliveryOf(job) === deliveryOf(now[index]))) return change(verb, past, jobs);
+  throw new Error("A job has gone on since the page showed it, so nothing has changed. Close this dialog, and look again.");
+}
+
 /** @type {JobChange} */
 const RUN = {
   text: "Run now",
@@ -43,11 +56,7 @@ const RUN = {
     // Since the last poll, a job may have gone on to wait for a signal.
     const run = () => change("run", "due now", jobs, { spare_signals: true });
     const followers = jobs.filter(({ why }) => why === "batch").length;
-    if (followers === 0) {
-      return run()
-        .then(toast, (error) => toast(explain(error)))
-        .then(done);
-    }
+    if (followers === 0) return act(() => run().then(toast).finally(done));
     return ask({
       title: ["Run ", ...wordsFor(jobs)],
       fields: [
@@ -75,7 +84,7 @@ const TIME_OUT = {
       ],
       action: "Time out",
       destroys: true,
-      change: () => change("run", "due now", jobs),
+      change: () => changeIfSame("run", "due now", jobs),
       done,
     }),
 };
@@ -96,7 +105,7 @@ const UNLOCK = {
         ),
       ],
       action: jobs.length === 1 ? "Unlock the job" : "Unlock the jobs",
-      change: () => change("release", "unlocked", jobs),
+      change: () => changeIfSame("release", "unlocked", jobs),
       done,
     }),
 };

@@ -2,8 +2,7 @@
 import { ApiError, get, queuePath, refusable, send } from "./api.js";
 import { h, replace } from "./dom.js";
 import { count, plural } from "./format.js";
-import { ask, field, input, select } from "./forms.js";
-import { explain, toast } from "./page.js";
+import { askAbout, field, input, select } from "./forms.js";
 import { actions, bar, button, changeButton, facts, muted, named, notice, section, table } from "./widgets.js";
 
 /** @import {JobTally, SweptJobs} from "#api" */
@@ -109,19 +108,21 @@ export function filterForm(filter, choose) {
   );
 }
 
-/** @param {string} queue @param {Filter} where */
-async function countAll(queue, where) {
-  let [jobs, unknown] = [0, 0];
+/** Each of the `parts` has the ranges of some jobs. @param {(body: object) => Promise<SweptJobs>} request */
+async function findAll(request) {
+  const all = { total: 0, unknown: 0, parents: 0, parts: /** @type {object[][]} */ ([]) };
   /** @type {string | null} */
   let cursor = null;
   do {
-    /** @type {JobTally} */
-    const tally = await get(queuePath(queue, `/jobs/count?${filterQuery({ ...where, cursor })}`));
-    jobs += tally.count;
-    unknown += tally.without_error ?? 0;
-    cursor = tally.cursor;
+    /** @type {SweptJobs} */
+    const step = await request({ dry_run: true, cursor });
+    all.total += step.found;
+    all.unknown += step.without_error ?? 0;
+    all.parents += step.parents ?? 0;
+    if (step.ranges?.length) all.parts.push(step.ranges);
+    cursor = step.cursor;
   } while (cursor !== null);
-  return [jobs, unknown];
+  return all;
 }
 
 /** @param {number} jobs */
@@ -148,52 +149,55 @@ export function filterFacts(filter) {
 }
 
 /**
- * Counts the jobs, asks, and shows the progress.
+ * Finds the jobs, asks, and changes those that still pass the filter.
  * @param {string} queue @param {keyof SWEEPS} way @param {Filter} filter @param {() => void} done
  */
-async function sweep(queue, way, filter, done) {
+function sweep(queue, way, filter, done) {
   const { verb, past, effect } = SWEEPS[way];
-  const [where, page] = [{ ...filter, sort: undefined }, location.hash];
-  const slow = setTimeout(() => toast("Counting the jobs…"), 1000);
-  const [total, unknown] = await countAll(queue, where).finally(() => clearTimeout(slow));
-  if (location.hash !== page || document.querySelector("dialog[open]")) return;
-  if (total === 0) return toast(`The queue has no such jobs.${leftOut(unknown)}`);
+  const where = { ...filter, sort: undefined };
+  /** @param {object} body @returns {Promise<SweptJobs>} */
+  const request = (body) => send("POST", queuePath(queue, `/jobs/${way}-all`), { where, ...body });
   const runsFollowers = way === "run" && filter.why === "batch";
   const meter = h("div", { class: "meter" });
   let [found, changed] = [0, 0];
   /** It outlasts a failure, so the button goes on from there. @type {string | null} */
   let cursor = null;
-  ask({
-    title: [`${verb} ${plural(total, "job")} of `, named(queue)],
-    fields: [
-      filterFacts(where),
-      runsFollowers ? notice("warn", SKIPPED_WAIT) : h("p", {}, effect),
-      way === "cancel" && filter.batch !== undefined && h("p", {}, CANCELLED_MEMBER),
-      unknown > 0 && notice("warn", leftOut(unknown)),
-      meter,
-    ],
-    action: `${verb} ${plural(total, "job")}`,
-    destroys: way === "cancel" || runsFollowers,
-    change: async (_, progress) => {
-      do {
-        replace(meter, bar(found, total, "Progress"));
-        if (!progress(`${count(found)} of ${plural(Math.max(found, total), "job")} done. Close this dialog to stop.`)) {
-          break;
-        }
-        /** @type {SweptJobs} */
-        const step = await send("POST", queuePath(queue, `/jobs/${way}-all`), { where, limit: JOBS_AT_ONCE, cursor });
-        [found, changed, cursor] = [found + step.found, changed + step.count, step.cursor];
-      } while (cursor !== null);
-      const rest = found > changed ? ` The state of the other ${count(found - changed)} had changed.` : "";
-      return `${plural(changed, "job")} ${changed === 1 ? "is" : "are"} ${past}.${rest}${leftOut(unknown)}`;
+  askAbout(
+    () => findAll(request),
+    ({ total, unknown, parents, parts }) => {
+      if (total === 0) return `The queue has no such jobs.${leftOut(unknown)}`;
+      return {
+        title: [`${verb} ${plural(total, "job")} of `, named(queue)],
+        fields: [
+          filterFacts(where),
+          runsFollowers ? notice("warn", SKIPPED_WAIT) : h("p", {}, effect),
+          way === "cancel" && filter.batch !== undefined && h("p", {}, CANCELLED_MEMBER),
+          parents > 0 && notice("warn", `The unfinished children of ${plural(parents, "job")} are cancelled too.`),
+          unknown > 0 && notice("warn", leftOut(unknown)),
+          meter,
+        ],
+        action: `${verb} ${plural(total, "job")}`,
+        destroys: way === "cancel" || runsFollowers,
+        change: async (_, progress) => {
+          while (parts.length > 0 && progress(`${count(found)} of ${plural(total, "job")} done. Close this dialog to stop.`)) {
+            replace(meter, bar(found, total, "Progress"));
+            const step = await request({ ranges: parts[0], limit: JOBS_AT_ONCE, cursor });
+            [found, changed, cursor] = [found + step.found, changed + step.count, step.cursor];
+            if (cursor === null) parts.shift();
+          }
+          const others = (parts.length > 0 ? found : total) - changed;
+          const rest = others > 0 ? ` The state of the other ${count(others)} had changed.` : "";
+          return `${plural(changed, "job")} ${changed === 1 ? "is" : "are"} ${past}.${rest}`;
+        },
+        done,
+      };
     },
-    done,
-  });
+  );
 }
 
 /** @param {string} text @param {Parameters<typeof sweep>} what */
 export function sweepButton(text, ...what) {
-  const onclick = () => sweep(...what).catch((error) => toast(explain(error)));
+  const onclick = () => sweep(...what);
   return what[1] === "run"
     ? changeButton("send", text, onclick, "small")
     : changeButton("cancel-waiting", text, onclick, "small danger");

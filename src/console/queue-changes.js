@@ -1,16 +1,17 @@
 // The buttons of a whole queue, and their dialogs: add a job, pause, purge and delete.
-import { queuePath, send, topicPath, withQuery } from "./api.js";
+import { produce, queuePath, send } from "./api.js";
 import { WHEN_WORDS } from "./batch-view.js";
+import { askToDelete, checkName, nameField } from "./deletion.js";
 import { h } from "./dom.js";
 import { jobValue } from "./envelope.js";
-import { count, plural } from "./format.js";
-import { ask, checkbox, field, fieldRow, input, prioritySelect, select } from "./forms.js";
+import { plural } from "./format.js";
+import { act, ask, askAbout, field, fieldRow, input, prioritySelect, select } from "./forms.js";
 import { toast } from "./page.js";
 import { durationField, durationIn, rulesButton } from "./queue-rules.js";
 import { headersField, headersOf } from "./send-message.js";
 import { actions, changeButton } from "./widgets.js";
 
-/** @import {Place, Queue} from "#api" */
+/** @import {Purged, Queue} from "#api" */
 
 /** The labels of the fields for batches. Each field becomes the header x-opt-NAME. @type {Record<string, string>} */
 const BATCH_LABELS = { batch: "Batch", after: "After the batch", when: "When" };
@@ -55,11 +56,10 @@ function addJob({ name, unique_ms, unique_until, priorities, batches }, done) {
       for (const one of Object.keys(BATCH_LABELS)) {
         if (values[one]) headers.push({ name: `x-opt-${one}`, value: values[one] });
       }
-      /** @type {Place} */
-      const { is_repeat } = await send(
-        "POST",
-        withQuery(topicPath(name, "/messages"), { delay: delay ? `${delay}ms` : null }),
+      const { is_repeat } = await produce(
+        name,
         { key: key === "" ? null : key, value, headers, unique_id: id !== "" && isUnique ? id : undefined },
+        { delay: delay ? `${delay}ms` : null },
       ).catch(batches ? withLabels : null);
       if (is_repeat) throw new Error("The queue has dropped the job, because its id came before. Give it another id.");
       if (values.after) return "The job is added, and follows the batch.";
@@ -69,60 +69,43 @@ function addJob({ name, unique_ms, unique_until, priorities, batches }, done) {
   });
 }
 
-/** @param {string} typed @param {string} name @param {string} verb */
-function checkName(typed, name, verb) {
-  if (typed !== name) throw new Error(`The name differs. Type ${name} to ${verb} this queue.`);
+/** @param {Queue} queue @param {() => void} done */
+function purge({ name, batches, awaiting_children }, done) {
+  /** @param {object} body @returns {Promise<Purged>} */
+  const request = (body) => send("POST", queuePath(name, "/purge"), body);
+  askAbout(
+    () => request({ dry_run: true }),
+    ({ purged, cancels, ends }) => ({
+      title: `Purge ${name}`,
+      fields: [
+        h(
+          "p",
+          {},
+          `This ${cancels ? "cancels" : "deletes"} `,
+          h("strong", {}, plural(purged, "unfinished job")),
+          ". It cannot be undone. Dead letters stay, and so do jobs that are added from now on. ",
+          cancels ? "Finished jobs stay too." : "Finished jobs that the queue still lists are deleted too.",
+          batches && " A member of a batch counts as failed.",
+          !!awaiting_children && " Unfinished children of these jobs are cancelled.",
+        ),
+        nameField("queue"),
+      ],
+      action: "Purge",
+      destroys: true,
+      change: async ({ typed }) => {
+        checkName(typed, name);
+        return `The queue ${name} is purged of ${plural((await request({ ends })).purged, "job")}.`;
+      },
+      done,
+    }),
+  );
 }
 
-const nameField = () => field("Type the name of the queue", input("typed", { required: true }));
-
-/** @param {string} name @param {() => void} done */
-function purge(name, done) {
-  ask({
-    title: `Purge ${name}`,
-    fields: [
-      h("p", {}, "This deletes all ready, locked and waiting jobs. It cannot be undone. Dead letters stay."),
-      nameField(),
-    ],
-    action: "Purge",
-    destroys: true,
-    change: async ({ typed }) => {
-      checkName(typed, name, "purge");
-      await send("POST", queuePath(name, "/purge"));
-      return `The queue ${name} is purged.`;
-    },
-    done,
-  });
-}
-
-/** @param {Queue} queue */
-function deleteQueue({ name, ready, locked, waiting, dead }) {
-  const box = "Also delete unfinished jobs and dead letters";
-  const jobs = (ready ?? 0) + (locked ?? 0) + (waiting ?? 0);
-  ask({
-    title: `Delete ${name}`,
-    fields: [
-      h(
-        "p",
-        {},
-        "This deletes the queue with its topic, its group, its schedules and its own dead letters. It cannot be undone. ",
-        (jobs > 0 || !!dead) && h("strong", {}, `It has ${plural(jobs, "unfinished job")} and ${count(dead)} dead.`),
-      ),
-      nameField(),
-      checkbox("force", box),
-    ],
-    action: "Delete",
-    destroys: true,
-    change: async ({ typed, force }) => {
-      checkName(typed, name, "delete");
-      await send("DELETE", withQuery(queuePath(name), { force: force && true })).catch((error) => {
-        error.message = error.message.replace(/add --force.*/, `tick "${box}".`);
-        throw error;
-      });
-      return `The queue ${name} is deleted.`;
-    },
-    done: () => location.assign("#/queues"),
-  });
+/** @param {string} name */
+function deleteQueue(name) {
+  askToDelete("queue", name, ({ topics = [] }) => [
+    h("p", {}, `This deletes the queue with its group, and these topics: ${topics.join(", ")}. It cannot be undone.`),
+  ]);
 }
 
 /** @param {Queue} queue @param {() => void} done */
@@ -135,9 +118,9 @@ export function queueButtons(queue, done) {
   };
   return actions(
     changeButton("send", "Add job", () => addJob(queue, done), paused ? "" : "primary"),
-    changeButton("change-settings", paused ? "Resume" : "Pause", toggle, paused ? "primary" : ""),
+    changeButton("change-settings", paused ? "Resume" : "Pause", () => act(toggle), paused ? "primary" : ""),
     rulesButton(queue, done),
-    changeButton("purge", "Purge", () => purge(name, done), "danger"),
-    changeButton("delete-topic", "Delete queue", () => deleteQueue(queue), "danger"),
+    changeButton("purge", "Purge", () => purge(queue, done), "danger"),
+    changeButton("delete-topic", "Delete queue", () => deleteQueue(name), "danger"),
   );
 }

@@ -2,11 +2,12 @@
 import { queuePath, send, withQuery } from "./api.js";
 import { h } from "./dom.js";
 import { TIME_UNITS, count, duration, plural } from "./format.js";
-import { ask, checkbox, field, fieldRow, input, select } from "./forms.js";
+import { ask, checkbox, field, fieldRow, input, select, unitSelect } from "./forms.js";
 import { routes } from "./page.js";
-import { changeButton, facts, link, muted, section } from "./widgets.js";
+import { warningsOf } from "./settings.js";
+import { changeButton, facts, link, muted, notice, section } from "./widgets.js";
 
-/** @import {Queue, QueueChange, Warned} from "#api" */
+/** @import {Queue, QueueChange} from "#api" */
 /** @import {Values} from "./forms.js" */
 
 /** @type {Record<string, string>} */
@@ -32,23 +33,10 @@ function withUnit(label, amount, unit) {
  * @param {string} label @param {string} name @param {number | null} ms @param {string} [placeholder]
  */
 export function durationField(label, name, ms, placeholder) {
-  const size = (ms && TIME_UNITS.find(([, one]) => ms % one === 0)?.[1]) || 1000;
-  return withUnit(
-    label,
-    input(name, {
-      type: "number",
-      min: 0,
-      step: "any",
-      value: ms === null ? "" : ms / size,
-      placeholder,
-      required: !placeholder,
-    }),
-    select(
-      `${name}_unit`,
-      TIME_UNITS.map(([unit, one]) => [String(one), unit]),
-      String(size),
-    ),
-  );
+  const size = ms ? TIME_UNITS.find(([, one]) => ms % one === 0)?.[1] : undefined;
+  const value = ms === null ? "" : ms / (size ?? 1);
+  const amount = input(name, { type: "number", min: 0, step: "any", value, placeholder, required: !placeholder });
+  return withUnit(label, amount, unitSelect(`${name}_unit`, TIME_UNITS, size, amount));
 }
 
 /** The milliseconds in such a field; null if it is empty. @param {Values} values @param {string} name */
@@ -219,22 +207,34 @@ function inOwnWords(error) {
 /** It sends only the rules that the user has changed. @param {Queue} queue @param {() => void} done */
 function changeRules(queue, done) {
   const { name } = queue;
+  /** @param {Values} values @returns {QueueChange} */
+  const changesIn = (values) => {
+    const wanted = rulesIn(values, queue);
+    if ((wanted.backoff_ms ?? 0) > (wanted.backoff_max_ms ?? 0)) {
+      throw new Error("The first wait between tries is longer than the longest. Change one of them.");
+    }
+    return Object.fromEntries(
+      Object.entries(wanted).filter(([rule, value]) => value !== queue[/** @type {keyof Queue} */ (rule)]),
+    );
+  };
+  const patch = (/** @type {object} */ body) => send("PATCH", queuePath(name), body).catch(inOwnWords);
+  // Null stands for a day.
+  const resultsMs = (/** @type {QueueChange} */ { results_ms }) => results_ms ?? TIME_UNITS[0][1];
   ask({
     title: `Change the settings of ${name}`,
     fields: ruleFields(queue),
     action: "Apply",
+    warning: async (values) => {
+      const changes = changesIn(values);
+      const warnings = warningsOf("", await patch({ ...changes, dry_run: true }));
+      if (resultsMs({ ...queue, ...changes }) < resultsMs(queue)) warnings.push("Older results are then deleted.");
+      return warnings.length > 0 && notice("warn", warnings.join(" "), " Apply again to go on.");
+    },
     change: async (values) => {
-      const wanted = rulesIn(values, queue);
-      if ((wanted.backoff_ms ?? 0) > (wanted.backoff_max_ms ?? 0)) {
-        throw new Error("The first wait between tries is longer than the longest. Change one of them.");
-      }
-      const changed = Object.entries(wanted).filter(
-        ([rule, value]) => value !== queue[/** @type {keyof Queue} */ (rule)],
-      );
-      if (changed.length === 0) return "The settings stay as they are.";
-      /** @type {Warned} */
-      const { warning = "" } = await send("PATCH", queuePath(name), Object.fromEntries(changed)).catch(inOwnWords);
-      return `The settings of ${name} are changed. ${warning}`;
+      const changes = changesIn(values);
+      if (Object.keys(changes).length === 0) return "The settings stay as they are.";
+      await patch(changes);
+      return `The settings of ${name} are changed.`;
     },
     done,
   });

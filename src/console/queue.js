@@ -118,7 +118,7 @@ async function reasonSection(queue, topic, signal, done) {
   const found = await refusable(get(topicPath(topic, "/dead-letters"), { grouped: true, origin: queue }, signal));
   if (found instanceof ApiError) return section("Reasons", null, notice("plain", found.message));
   const own = found.reasons;
-  const allowed = await allowedReasons(topic, own, signal);
+  const allowed = await allowedReasons(topic, found, signal);
   const redriveAll = () => handleLetters(topic, "redrive", `Redrive all dead jobs of ${queue}`, { topic: queue }, done);
   const hasMore = !found.is_complete || own.length > REASONS_SHOWN_MAX;
   return (

@@ -7,7 +7,7 @@ import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { isFailing } from "./queue-problems.js";
 import { Rates } from "./rates.js";
-import { badge, changeButton, heading, link, muted, table } from "./widgets.js";
+import { badge, changeButton, heading, link, muted, notice, table } from "./widgets.js";
 
 /** @import {Queue, Queues, Warned} from "#api" */
 
@@ -25,6 +25,15 @@ function finishedOf({ written, ready, locked, waiting }) {
 function createQueue(done) {
   const number = (/** @type {string} */ name, /** @type {number} */ placeholder) =>
     input(name, { type: "number", min: 1, placeholder });
+  /** @param {import("./forms.js").Values} values @param {boolean} dry_run @returns {Promise<Queue & Warned>} */
+  const create = ({ name, tries, lock, ordered }, dry_run) =>
+    send("POST", "api/queues", {
+      name,
+      tries: Number(tries) || undefined,
+      lock_ms: Number(lock) * 1000 || undefined,
+      ordered: ordered !== undefined,
+      dry_run,
+    });
   ask({
     title: "Create a queue",
     fields: [
@@ -34,16 +43,8 @@ function createQueue(done) {
       muted("A job stays until it is finished. After its last try it becomes a dead letter."),
     ],
     action: "Create",
-    change: async ({ name, tries, lock, ordered }) => {
-      /** @type {Warned} */
-      const { warning = "" } = await send("POST", "api/queues", {
-        name,
-        tries: Number(tries) || undefined,
-        lock_ms: Number(lock) * 1000 || undefined,
-        ordered: ordered !== undefined,
-      });
-      return `The queue ${name} is created. ${warning}`;
-    },
+    warning: (values) => create(values, true).then(({ warning }) => warning && notice("warn", warning)),
+    change: (values) => create(values, false).then(({ name }) => `The queue ${name} is created.`),
     done,
   });
 }

@@ -43,13 +43,11 @@ export function rewind(group, done) {
     ["beginning", "The beginning"],
     ["end", "The end"],
   ]);
-  /** @param {import("./forms.js").Values} values @param {boolean} dry_run @returns {Promise<Rewound>} */
-  const move = ({ topic, to, time }, dry_run) =>
-    send("POST", withQuery("api/group/rewind", { name: group.name }), {
-      topic,
-      to: time ? apiTime(time) : to,
-      dry_run,
-    });
+  /** @param {import("./forms.js").Values} values @param {object} more fields @returns {Promise<Rewound>} */
+  const move = ({ topic, to, time }, more) =>
+    send("POST", withQuery("api/group/rewind", { name: group.name }), { topic, to: time ? apiTime(time) : to, ...more });
+  /** The change keeps to the last preview. @type {object} */
+  let bounds;
   ask({
     title: ["Rewind ", named(group.name)],
     fields: [
@@ -70,9 +68,14 @@ export function rewind(group, done) {
       onlyFor(target, "time", field("Local time", timeInput("time", { required: true }))),
     ],
     action: "Rewind",
-    preview: (values) => move(values, true).then(effect),
+    preview: async (values) => {
+      const shown = await move(values, { dry_run: true });
+      const new_offsets = shown.partitions.map(({ new_offset }) => new_offset);
+      bounds = { new_offsets, repeated_max: shown.repeated, skipped_max: shown.skipped };
+      return effect(shown);
+    },
     change: (values) =>
-      move(values, false).then(
+      move(values, bounds).then(
         ({ partitions }) => `The group has a new position in ${plural(partitions.length, "partition")}.`,
       ),
     done,

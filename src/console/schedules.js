@@ -1,9 +1,9 @@
 // The list of schedules with their next and last times, and the dialogs that change them.
-import { get, rightsOn, send, session } from "./api.js";
+import { get, once, rightsOn, send, session } from "./api.js";
 import { h, replace } from "./dom.js";
 import { jobValue, nameAndData } from "./envelope.js";
 import { TIME_UNITS, UNKNOWN, duration, localTime, zone } from "./format.js";
-import { ask, checkbox, field, fieldRow, input, onlyFor, prioritySelect, select } from "./forms.js";
+import { act, ask, checkbox, field, fieldRow, input, onlyFor, prioritySelect, select } from "./forms.js";
 import { pagedList } from "./list.js";
 import { routes, toast } from "./page.js";
 import { actions, badge, button, changeButton, heading, link, muted, named, table } from "./widgets.js";
@@ -92,7 +92,7 @@ function defineSchedule(queue, done, old) {
         skip_unfinished: skip !== undefined,
       };
       if (old) {
-        const saved = await send("PUT", schedulePath(old.name), { queue, zone: old.zone, ...body });
+        const saved = await send("PUT", schedulePath(old.name), { queue, zone: old.zone, must_exist: true, ...body });
         return `The schedule ${old.name} is saved.${nextTimes(saved)}`;
       }
       /** @type {ChangedSchedule} */
@@ -122,7 +122,12 @@ function buttonsOf(schedule, rights, done) {
   // A user who may not read the queue does not see the creator, and may be it.
   const mayChange = rights === null || rights.includes("delete-topic") || creator === null || creator === session.user;
   const run = async () => {
-    await send("POST", schedulePath(name, "/run"));
+    const path = schedulePath(name, "/run");
+    await once(
+      [path],
+      async () => (await send("POST", path, { dry_run: true })).run,
+      (number) => send("POST", path, { run: number }),
+    );
     toast(`A job of the schedule ${name} is added to the queue ${queue}.`);
   };
   const toggle = async () => {
@@ -131,9 +136,9 @@ function buttonsOf(schedule, rights, done) {
     done();
   };
   return actions(
-    button("Run now", run, "small"),
+    button("Run now", () => act(run), "small"),
     mayChange && value !== null && button("Change", () => defineSchedule(queue, done, schedule), "small"),
-    mayChange && button(paused ? "Resume" : "Pause", toggle, "small"),
+    mayChange && button(paused ? "Resume" : "Pause", () => act(toggle), "small"),
     mayChange && button("Delete", () => deleteSchedule(name, done), "small danger"),
   );
 }

@@ -1,5 +1,5 @@
 // The dialog that sends one message.
-import { send, topicPath } from "./api.js";
+import { produce } from "./api.js";
 import { h } from "./dom.js";
 import { ask, field, fieldRow, input, select } from "./forms.js";
 
@@ -41,8 +41,7 @@ export function sendMessage(topic, done) {
     ],
     action: "Send",
     change: async ({ key, partition, value, encoding, headers }) => {
-      /** @type {import("#api").Place} */
-      const place = await send("POST", topicPath(topic, "/messages"), {
+      const place = await produce(topic, {
         key: key === "" ? null : key,
         partition: partition === "" ? undefined : Number(partition),
         ...(encoding === "base64"

@@ -1,11 +1,12 @@
 // The settings of a topic, and the dialogs that change one or delete the topic.
-import { get, send, topicPath, withQuery } from "./api.js";
+import { get, send, topicPath } from "./api.js";
+import { askToDelete } from "./deletion.js";
 import { h, update } from "./dom.js";
 import { SIZE_UNITS, TIME_UNITS, count, plural } from "./format.js";
-import { ask, checkbox, field, fieldRow, input, select } from "./forms.js";
+import { ask, field, fieldRow, input, select, unitSelect } from "./forms.js";
 import { actions, changeButton, notice, section, table } from "./widgets.js";
 
-/** @import {Setting, Settings, SettingsEffect, Warned} from "#api" */
+/** @import {Setting, Settings, SettingsEffect} from "#api" */
 /** @import {Values} from "./forms.js" */
 
 const LONG_MAX = "9223372036854775807";
@@ -24,13 +25,13 @@ function inUnit(name, value) {
     : undefined;
   return unit
     ? { amount: String(BigInt(value) / BigInt(unit[1])), unit: unit[0], size: unit[1] }
-    : { amount: value, unit: "", size: 1 };
+    : { amount: value, unit: "", size: undefined };
 }
 
 /** @param {string} name @param {string | null} value */
 function readable(name, value) {
   if (value === null || value === "") return "none";
-  if (value === LONG_MAX) return "no limit";
+  if (value === LONG_MAX || (value === "-1" && name.startsWith("retention."))) return "no limit";
   const { amount, unit } = inUnit(name, value);
   return unit ? `${count(Number(amount))} ${unit}` : amount;
 }
@@ -41,16 +42,10 @@ function valueFields({ name, value, type }) {
   const { amount, size } = inUnit(name, value ?? "");
   const units = unitsOf(name);
   if (units.length === 0) return field("Value", input("amount", { value: amount }));
+  const control = input("amount", { value: amount, required: true, pattern: "-1|\\d+", title: "A whole number" });
   return fieldRow(
-    field("Value", input("amount", { value: amount, required: true, pattern: "-1|\\d+", title: "A whole number" })),
-    field(
-      "Unit",
-      select(
-        "size",
-        units.map(([unit, factor]) => [String(factor), unit]),
-        String(size),
-      ),
-    ),
+    field("Value", control),
+    field("Unit", unitSelect("size", units, value === LONG_MAX ? undefined : size, control)),
   );
 }
 
@@ -60,7 +55,7 @@ function valueOf({ amount, size }) {
 }
 
 /** @param {string} name @param {SettingsEffect} effect */
-function warningsOf(name, { affects_retention, removes_messages: removed, compacts_messages: compacted, warning }) {
+export function warningsOf(name, { affects_retention, removes_messages: removed, compacts_messages: compacted, warning }) {
   return [
     warning,
     name === "key.partitioner" && "New messages of a key can then go to another partition than its old ones.",
@@ -104,28 +99,14 @@ function changeSetting(topic, setting, toDefault, done) {
 
 /** @param {string} topic */
 function deleteTopic(topic) {
-  const box = "Also delete unfinished jobs and dead letters";
-  ask({
-    title: `Delete ${topic}`,
-    fields: [
-      h("p", {}, "This deletes the topic and all its messages. It cannot be undone."),
-      field("Type the name of the topic", input("name", { required: true })),
-      checkbox("force", box),
-    ],
-    action: "Delete",
-    destroys: true,
-    change: async ({ name, force }) => {
-      if (name !== topic) throw new Error(`The name differs. Type ${topic} to delete this topic.`);
-      const path = withQuery(topicPath(topic), { force: force && true });
-      /** @type {Warned} */
-      const { warning = "" } = await send("DELETE", path).catch((error) => {
-        error.message = error.message.replace(/add --force.*/, `tick "${box}".`);
-        throw error;
-      });
-      return `The topic ${topic} is deleted. ${warning}`;
-    },
-    done: () => location.assign("#/topics"),
-  });
+  askToDelete("topic", topic, ({ messages }) => [
+    h(
+      "p",
+      {},
+      "This deletes the topic and all its messages. It cannot be undone. ",
+      typeof messages === "number" && h("strong", {}, `It has ${plural(messages, "message")} now.`),
+    ),
+  ]);
 }
 
 /** @param {import("./page.js").Page} page @param {string} topic */

@@ -10,16 +10,16 @@ import { actions, button, changeButton, heading, link, muted, named, table } fro
 
 /** @import {Cancelled, Waiting} from "#api" */
 
-/** @param {string} topic @param {string} id @param {() => void} done */
-function cancel(topic, id, done) {
+/** Several messages may share an id. @param {string} topic @param {Waiting["messages"][0]} message @param {() => void} done */
+function cancel(topic, { id, partition, offset }, done) {
   ask({
-    title: ["Cancel ", named(id)],
-    fields: [h("p", {}, "The message with this id is never delivered.")],
+    title: ["Cancel ", id === null ? "a message" : named(id)],
+    fields: [h("p", {}, `The message at offset ${offset} of partition ${partition} is never delivered. All others stay.`)],
     action: "Cancel the message",
     destroys: true,
     change: async () => {
       /** @type {Cancelled} */
-      const { was_waiting } = await send("POST", topicPath(topic, "/waiting/cancel"), { id });
+      const { was_waiting } = await send("POST", topicPath(topic, "/waiting/cancel"), { partition, offset });
       return was_waiting ? "The message is cancelled." : "The message was no longer waiting.";
     },
     done,
@@ -57,11 +57,10 @@ export function show(page) {
           { title: "Id", kind: "grow", cell: ({ id }) => (id === null ? muted("none") : h("code", {}, id)) },
           {
             title: "",
-            cell: ({ partition, offset, id }) =>
+            cell: (message) =>
               actions(
-                id !== null &&
-                  changeButton("cancel-waiting", "Cancel", () => cancel(topic, id, refresh), "small danger"),
-                button("Show", () => fetchMessage({ topic, partition, offset }).then(showMessage), "small"),
+                  changeButton("cancel-waiting", "Cancel", () => cancel(topic, message, refresh), "small danger"),
+                button("Show", () => fetchMessage({ topic, ...message }).then(showMessage), "small"),
               ),
           },
         ],

@@ -189,6 +189,11 @@ class OpenApi(ConsoleTest):
         self.call("POST /queues/{queue}/add", {"jobs": [job]}, queue="mail")
         self.call("GET /api/queues/{queue}/stats", queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", status=409)
+        self.call("DELETE /api/queues/{queue}", queue="mail", dry_run=True)
+        self.call("PATCH /api/queues/{queue}", {"keep_ms": 1, "dry_run": True}, queue="mail")
+        self.call("POST /api/queues/{queue}/purge", {"dry_run": True}, queue="mail")
+        self.call("POST /api/queues/{queue}/jobs/cancel-all", {"where": {"why": "delay"}, "dry_run": True},
+                  queue="mail")
         for verb in "pause", "resume", "purge":
             self.call("POST /api/queues/{queue}/" + verb, queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", force=True)
@@ -242,6 +247,7 @@ class OpenApi(ConsoleTest):
         self.call("PUT /api/schedules/{schedule}", {"queue": "reports", "every": "2h", "value": "go"}, schedule="often")
         for verb in "pause", "resume", "run":
             self.call("POST /api/schedules/{schedule}/" + verb, schedule="nightly")
+        self.call("POST /api/schedules/{schedule}/run", {"dry_run": True}, schedule="nightly")
         self.call("DELETE /api/schedules/{schedule}", schedule="nightly", queue="other", status=409)
         self.call("DELETE /api/schedules/{schedule}", schedule="nightly", queue="reports")
         self.call("DELETE /api/queues/{queue}", queue="reports", force=True)
@@ -294,6 +300,7 @@ class OpenApi(ConsoleTest):
     def dead_letters(self):
         self.filled("topics", "GET /api/topics", kind="dead-letters")
         self.assertTrue(self.filled("reasons", "GET /api/topics/{topic}/dead-letters", topic="dlq.jobs")[0]["examples"])
+        self.call("POST /api/topics/{topic}/dead-letters/redrive", {"dry_run": True}, topic="dlq.jobs")
         self.call("POST /api/topics/{topic}/dead-letters/redrive", topic="dlq.jobs")
         self.call("POST /api/topics/{topic}/dead-letters/drop", topic="dlq.jobs")
         self.call("DELETE /api/group", name="workers")
@@ -305,6 +312,7 @@ class OpenApi(ConsoleTest):
             topic="later")
         self.filled("messages", "GET /api/topics/{topic}/waiting", topic="later", limit=1)
         self.call("POST /api/topics/{topic}/waiting/cancel", {"id": "a"}, topic="later")
+        self.call("DELETE /api/topics/{topic}", topic="later", dry_run=True)
         self.call("DELETE /api/topics/{topic}", topic="later")
 
     def events(self):

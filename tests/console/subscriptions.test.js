@@ -73,9 +73,10 @@ try {
   await step("a redrive gives the events back, and names the consumer group", async () => {
     await tab.follow("Its dead letters");
     await tab.press("Redrive", tab.page.getByRole("region", { name: "the tax service is down" }));
-    await tab.confirm("Redrive");
-    await tab.sees(/Sent back 20 dead letters.*audit/);
+    await tab.sees(/a second time: audit/, tab.dialog);
     await picture("redrive");
+    await tab.confirm("Redrive");
+    await tab.sees("Sent back 20 dead letters.");
     assert.equal((await take(28)).length, 28);
   });
 
