@@ -35,7 +35,9 @@ function setPassword(existing, done) {
     ],
     action: "Save",
     change: ({ name, password }) =>
-      send("PUT", withQuery("api/user", { name: existing ?? name }), { password, must_exist: existing !== null }).then(() => "The user is saved."),
+      send("PUT", withQuery("api/user", { name: existing ?? name }), { password, must_exist: existing !== null }).then(
+        () => "The user is saved.",
+      ),
     done,
   });
 }
@@ -78,8 +80,7 @@ function addRule(done) {
         name: rule.resource === "cluster" ? "kafka-cluster" : name,
         is_prefix: prefix !== undefined,
         allow: effect === "allow",
-      }).then(
-(added) => `The rule is added${added.is_prefix ? `, for all names that begin with ${added.name}` : ""}.`),
+      }).then((added) => `The rule is added${added.is_prefix ? `, for all names that begin with ${added.name}` : ""}.`),
     done,
   });
 }

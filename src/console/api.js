@@ -123,19 +123,19 @@ export async function send(method, url, body) {
 const doubts = new Map();
 
 /**
- * Makes a request that adds something. If it fails, its repeat gets the same mark, by which the broker adds nothing twice.
+ * Makes a request that adds something. If it fails, its repeat gets the same mark, which the broker recognises.
  * @template Mark, Answer
  * @param {unknown[]} what tells a repeat @param {() => Mark | Promise<Mark>} newMark
- * @param {(mark: Mark) => Promise<Answer>} request
+ * @param {(mark: Mark) => Promise<Answer>} add
  */
-export async function once(what, newMark, request) {
+export async function once(what, newMark, add) {
   const key = JSON.stringify(what);
   if (!doubts.has(key)) {
     const mark = await newMark();
     doubts.set(key, mark);
     setTimeout(() => doubts.get(key) === mark && doubts.delete(key), REPEAT_MS);
   }
-  const answer = await request(doubts.get(key)).catch((error) => {
+  const answer = await add(doubts.get(key)).catch((error) => {
     if (error.status === 0 || error.status >= 500) {
       error.message += " It may have arrived. If you send it again within two minutes, it is added only once.";
     }

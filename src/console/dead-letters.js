@@ -20,7 +20,13 @@ const WAYS = {
  * @param {string} topic @param {keyof WAYS} way @param {ChosenLetters} body @param {(count: number) => boolean} goesOn
  */
 async function handleAll(topic, way, body, goesOn = () => true) {
-  const all = { count: 0, expired: 0, without_value: 0, ranges: /** @type {OffsetRange[]} */ ([]), warnings: new Set() };
+  const all = {
+    count: 0,
+    expired: 0,
+    without_value: 0,
+    ranges: /** @type {OffsetRange[]} */ ([]),
+    warnings: new Set(),
+  };
   for (let { ranges } = body; ;) {
     /** @type {Handled} */
     const step = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...body, ranges });
@@ -43,7 +49,9 @@ export function handleLetters(topic, way, title, choice, done) {
   askAbout(
     () => handleAll(topic, way, { ...choice, dry_run: true }),
     ({ count, expired, without_value, ranges, warnings }) => {
-      if (without_value > 0) warnings.add(`This leaves out ${plural(without_value, "letter")} without a copy of the job.`);
+      if (without_value > 0) {
+        warnings.add(`This leaves out ${plural(without_value, "letter")} without a copy of the job.`);
+      }
       if (count + expired === 0) return [`There are no such dead letters to ${way}.`, ...warnings].join(" ");
       return {
         title,
@@ -58,7 +66,12 @@ export function handleLetters(topic, way, title, choice, done) {
         action: verb,
         destroys: way === "drop",
         change: async ({ with_expired, from_start }, progress) => {
-          const body = { ...choice, ranges, with_expired: !!with_expired || undefined, from_start: !!from_start || undefined };
+          const body = {
+            ...choice,
+            ranges,
+            with_expired: !!with_expired || undefined,
+            from_start: !!from_start || undefined,
+          };
           const all = await handleAll(topic, way, body, (sum) => progress(`${report(sum)} Close this dialog to stop.`));
           return [report(all.count), ...[...all.warnings].filter((one) => !warnings.has(one))].join(" ");
         },

@@ -27,7 +27,9 @@ export function askToDelete(kind, name, effect) {
   const remove = (query) =>
     send(
       "DELETE",
-      isGroup ? withQuery("api/group", { name, ...query }) : withQuery(`api/${kind}s/${encodeURIComponent(name)}`, query),
+      isGroup
+        ? withQuery("api/group", { name, ...query })
+        : withQuery(`api/${kind}s/${encodeURIComponent(name)}`, query),
     );
   return askAbout(
     () => remove({ dry_run: true }),

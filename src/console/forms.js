@@ -30,7 +30,7 @@ async function restAfter(work = Promise.resolve()) {
   if (resting === work) setResting(null);
 }
 
-/** Runs the work of a button that asks nothing, unless another one has just run. @param {() => Promise<unknown>} work */
+/** Runs the work of a button, unless that of another one has just run. @param {() => Promise<unknown>} work */
 export function act(work) {
   if (!resting) restAfter(work().catch((error) => toast(explain(error))));
 }
@@ -71,7 +71,8 @@ export function select(name, options, chosen) {
 
 /**
  * The unit of `amount`. If the old value has none, the user must choose one for any amount above 0.
- * @param {string} name @param {[string, number][]} units @param {number | undefined} size @param {HTMLInputElement} amount
+ * @param {string} name @param {[string, number][]} units @param {number | undefined} size
+ * @param {HTMLInputElement} amount
  */
 export function unitSelect(name, units, size, amount) {
   /** @type {[string, string][]} */

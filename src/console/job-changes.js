@@ -36,7 +36,7 @@ async function change(verb, past, jobs, more) {
 }
 
 /**
- * The same for a lock or a wait. A job that has been delivered again since has another one, which the user has not seen.
+ * The same for a lock or a wait. A job that was delivered again has another one, which the user has not seen.
  * @param {"run" | "release"} verb @param {string} past @param {Job[]} jobs
  */
 async function changeIfSame(verb, past, jobs) {
@@ -45,7 +45,9 @@ async function changeIfSame(verb, past, jobs) {
     jobs.map(({ topic, partition, offset }) => get(queuePath(topic, "/job"), { partition, offset })),
   );
   if (jobs.every((job, index) => deliveryOf(job) === deliveryOf(now[index]))) return change(verb, past, jobs);
-  throw new Error("A job has gone on since the page showed it, so nothing has changed. Close this dialog, and look again.");
+  throw new Error(
+    "A job has gone on since the page showed it, so nothing has changed. Close this dialog, and look again.",
+  );
 }
 
 /** @type {JobChange} */

@@ -179,7 +179,10 @@ function sweep(queue, way, filter, done) {
         action: `${verb} ${plural(total, "job")}`,
         destroys: way === "cancel" || runsFollowers,
         change: async (_, progress) => {
-          while (parts.length > 0 && progress(`${count(found)} of ${plural(total, "job")} done. Close this dialog to stop.`)) {
+          while (
+            parts.length > 0 &&
+            progress(`${count(found)} of ${plural(total, "job")} done. Close this dialog to stop.`)
+          ) {
             replace(meter, bar(found, total, "Progress"));
             const step = await request({ ranges: parts[0], limit: JOBS_AT_ONCE, cursor });
             [found, changed, cursor] = [found + step.found, changed + step.count, step.cursor];

@@ -45,7 +45,11 @@ export function rewind(group, done) {
   ]);
   /** @param {import("./forms.js").Values} values @param {object} more fields @returns {Promise<Rewound>} */
   const move = ({ topic, to, time }, more) =>
-    send("POST", withQuery("api/group/rewind", { name: group.name }), { topic, to: time ? apiTime(time) : to, ...more });
+    send("POST", withQuery("api/group/rewind", { name: group.name }), {
+      topic,
+      to: time ? apiTime(time) : to,
+      ...more,
+    });
   /** The change keeps to the last preview. @type {object} */
   let bounds;
   ask({

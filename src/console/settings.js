@@ -55,7 +55,10 @@ function valueOf({ amount, size }) {
 }
 
 /** @param {string} name @param {SettingsEffect} effect */
-export function warningsOf(name, { affects_retention, removes_messages: removed, compacts_messages: compacted, warning }) {
+export function warningsOf(
+  name,
+  { affects_retention, removes_messages: removed, compacts_messages: compacted, warning },
+) {
   return [
     warning,
     name === "key.partitioner" && "New messages of a key can then go to another partition than its old ones.",

@@ -10,11 +10,13 @@ import { actions, button, changeButton, heading, link, muted, named, table } fro
 
 /** @import {Cancelled, Waiting} from "#api" */
 
-/** Several messages may share an id. @param {string} topic @param {Waiting["messages"][0]} message @param {() => void} done */
+/** @param {string} topic @param {Waiting["messages"][0]} message @param {() => void} done */
 function cancel(topic, { id, partition, offset }, done) {
   ask({
     title: ["Cancel ", id === null ? "a message" : named(id)],
-    fields: [h("p", {}, `The message at offset ${offset} of partition ${partition} is never delivered. All others stay.`)],
+    fields: [
+      h("p", {}, `The message at offset ${offset} of partition ${partition} is never delivered. All others stay.`),
+    ],
     action: "Cancel the message",
     destroys: true,
     change: async () => {
@@ -59,7 +61,7 @@ export function show(page) {
             title: "",
             cell: (message) =>
               actions(
-                  changeButton("cancel-waiting", "Cancel", () => cancel(topic, message, refresh), "small danger"),
+                changeButton("cancel-waiting", "Cancel", () => cancel(topic, message, refresh), "small danger"),
                 button("Show", () => fetchMessage({ topic, ...message }).then(showMessage), "small"),
               ),
           },

@@ -70,7 +70,9 @@ async function clickTwice(button, effect) {
 async function loseAnswer(url) {
   let isLost = false;
   await page.route(url, async (route) => {
-    if (isLost || route.request().method() !== "POST" || route.request().postDataJSON().dry_run) return route.continue();
+    if (isLost || route.request().method() !== "POST" || route.request().postDataJSON().dry_run) {
+      return route.continue();
+    }
     isLost = true;
     assert.equal((await route.fetch()).status(), 200);
     return route.abort();
@@ -337,12 +339,18 @@ async function ofAccess() {
     await tab.sees("The user exists already.", dialog);
     await tab.go("access/rules");
     await tab.press("Add rule");
-    await tab.confirm("Add", { User: "eve", Effect: "deny", Operation: "delete", Resource: "group", Name: "shop.read*" });
+    await tab.confirm("Add", {
+      User: "eve",
+      Effect: "deny",
+      Operation: "delete",
+      Resource: "group",
+      Name: "shop.read*",
+    });
     await tab.polls(tab.rows.filter({ hasText: "group that begins with shop.read" }));
     for (const { url } of brokers.slice(1)) {
       const headers = { Authorization: `Basic ${btoa("admin:secret")}` };
       const hasRule = async () => (await (await fetch(`${url}api/rules`, { headers })).text()).includes("shop.read");
-      for (const end = Date.now() + WAIT_MS; !(await hasRule()); ) assert.ok(Date.now() < end);
+      for (const end = Date.now() + WAIT_MS; !(await hasRule());) assert.ok(Date.now() < end);
     }
     assert.equal((await request("DELETE", "api/group?name=shop.readers", undefined, "eve:apple")).status, 403);
   });

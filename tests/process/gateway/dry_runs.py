@@ -93,7 +93,7 @@ class DryRuns(HttpStepsTest):
 
     def test_the_commands_leave_what_arrives_during_their_question(self) -> None:
         self.serve("jobs")
-        self.do("profile set live")
+        self.do("profile add live")
 
         def bury() -> None:
             self.jobs(2)
