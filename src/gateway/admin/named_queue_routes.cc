@@ -131,7 +131,7 @@ void add_named_queue_routes(Routes& routes) {
   routes.add({"POST", "/api/queues", Effect::kChanges, "", post_queue});
   routes.add({"GET", "/api/queues/{}", Effect::kReads, "", show_queue});
   routes.add({"PATCH", "/api/queues/{}", Effect::kChanges, "", patch_queue});
-  routes.add({"DELETE", "/api/queues/{}", Effect::kChanges, "force", remove_queue});
+  routes.add({"DELETE", "/api/queues/{}", Effect::kChanges, "force dry_run", remove_queue});
   routes.add({"POST", "/api/queues/{}/purge", Effect::kChanges, "", empty_queue});
   routes.add({"POST", "/api/queues/{}/pause", Effect::kChanges, "",
               [](Call& call) { return pause_queue(call, true); }});
