@@ -18,7 +18,7 @@ queues.ensure_queue("mail", {"tries": 3, "results_ms": 60_000})
 [added] = jobs.add_jobs("mail", {"jobs": [{"value": "hello", "id": "first", "token": "once"}]}).jobs
 [taken] = work.take("mail", "mail", wait="30s").messages
 print(taken.value, taken.offset == added.offset, queues.get_queue("mail").locked)
-print(work.accept("mail", "mail", {"receipts": [taken.receipt]}).done, jobs.get_job("mail", id="first").state)
+print(work.accept("mail", "mail", receipt=taken.receipt).done, jobs.get_job("mail", id="first").state)
 try:
     queues.get_queue("absent")
 except api.ApiException as refusal:
@@ -40,7 +40,7 @@ class GeneratedClient(CommandTest):
         said = self.output_of(Path(python).with_name("openapi-generator-cli"), "generate", "-g", "python",
                               "-i", f"{url}/api/openapi.json", "--global-property=apiDocs=false,modelDocs=false")
         self.assertNotIn("Empty operationId", said)
-        self.assertEqual(self.output_of(python, "-c", PROGRAM, url).splitlines(), ["hello True 1", "1 accepted", "404"])
+        self.assertEqual(self.output_of(python, "-c", PROGRAM, url).splitlines(), ["hello True 1", "1 finished", "404"])
 
 
 if __name__ == "__main__":
