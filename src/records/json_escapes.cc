@@ -4,11 +4,23 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 namespace kontiki::records {
 namespace {
 
 constexpr std::size_t kUnitEscapeBytes = 6;
+constexpr char kQuoteMask = '\xfe', kBackslashMask = '\xff';
+constexpr std::size_t kMaskedBytesMin = 2048;
+constexpr std::size_t kMaskedBytesMax = 4u << 20;  // This bounds the copy.
+constexpr std::size_t kBytesPerMaskMin = 64;       // The parser is quicker for a text with more escapes.
+
+bool has_rare_escapes(std::string_view text) {
+  std::size_t count = 0;
+  for (std::size_t at = text.find('\\'); at != text.npos; at = text.find('\\', at + 2))
+    if (++count > text.size() / kBytesPerMaskMin) return false;
+  return count > 0;
+}
 
 struct Escape {
   std::size_t bytes = 1;
@@ -73,6 +85,29 @@ std::string without_half_surrogates(std::string_view text) {
     if (escape.is_half()) into += "\\ufffd";
     return escape.is_half();
   });
+}
+
+std::optional<std::string> with_masked_escapes(std::string_view text) {
+  if (text.size() < kMaskedBytesMin || text.size() > kMaskedBytesMax || !has_rare_escapes(text) ||
+      has_masks(text))
+    return std::nullopt;
+  return with_escapes_replaced(text, [](const Escape& escape, std::string& into) {
+    const bool is_quote = escape.code_point == std::uint32_t{'"'};
+    if (!is_quote && escape.code_point != std::uint32_t{'\\'}) return false;
+    into += is_quote ? kQuoteMask : kBackslashMask;
+    return true;
+  });
+}
+
+void unmask(std::span<char> parsed) {
+  const std::string_view text(parsed.data(), parsed.size());
+  for (const auto& [mask, character] : {std::pair(kQuoteMask, '"'), std::pair(kBackslashMask, '\\')})
+    for (std::size_t at = text.find(mask); at != text.npos; at = text.find(mask, at + 1))
+      parsed[at] = character;
+}
+
+bool has_masks(std::string_view text) {
+  return text.contains(kQuoteMask) || text.contains(kBackslashMask);
 }
 
 }  // namespace kontiki::records

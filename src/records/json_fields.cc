@@ -32,9 +32,21 @@ Result<json::value, std::string> parse_as_written(std::string_view text, const j
       fmt::format("it is not JSON: {} at {}", error.message(), position_after(text.substr(0, read))));
 }
 
+// Returns false if a name has a mask, because names cannot be changed.
+bool unmask_strings(json::value& value) {
+  if (json::string* text = value.if_string()) unmask({text->data(), text->size()});
+  if (json::array* items = value.if_array()) return std::ranges::all_of(*items, unmask_strings);
+  if (json::object* fields = value.if_object())
+    for (auto& field : *fields)
+      if (has_masks(field.key()) || !unmask_strings(field.value())) return false;
+  return true;
+}
+
 }  // namespace
 
 Result<json::value, std::string> parse_json(std::string_view text, const json::storage_ptr& storage) {
+  if (const auto masked = with_masked_escapes(text))
+    if (auto parsed = parse_as_written(*masked, storage); parsed && unmask_strings(*parsed)) return parsed;
   auto parsed = parse_as_written(text, storage);
   if (parsed || !text.contains("\\u")) return parsed;
   return parse_as_written(without_half_surrogates(text), storage);
