@@ -123,10 +123,18 @@ def with_delay(job: PackedJob, delay: Wait | None) -> PackedJob:
     return job._replace(json=f'{job.json[:-1]},"delay":"{ms}ms"}}')
 
 
+def _nested(value: str) -> str:
+    """Like `quoted`, for JSON. That has no control characters, so two quick replacements suffice."""
+    if not value.isascii():
+        return quoted(value)
+    escaped = value.replace("\\", "\\\\").replace('"', '\\"')
+    return f'"{escaped}"'
+
+
 def _pack(job: NewJob, encoder: Encoder, on_failure: str | None = None) -> PackedJob:
     key, id, unique_id, token = job.get("key"), job.get("id"), job.get("unique_id"), job.get("token")
     token = os.urandom(16).hex() if token is None else _checks.text("token", token)
-    fields = f'"value":{quoted(job_value(job["name"], job.get("data"), encoder))},"token":{quoted(token)}'
+    fields = f'"value":{_nested(job_value(job["name"], job.get("data"), encoder))},"token":{quoted(token)}'
     if key is not None:
         fields += f',"key":{quoted(_checks.text("key", key))}'
     if unique_id is None:
