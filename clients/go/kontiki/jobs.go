@@ -164,7 +164,9 @@ func (q *Queue) pageOf(ctx context.Context, f JobFilter, cursor string) (page jo
 	}
 	query := parameter("state", f.State) + parameter("key", f.Key) + parameter("error", f.Error) +
 		parameter("batch", f.Batch) + parameter("after", f.After) + parameter("why", f.Why) + parameter("cursor", cursor)
-	err = q.call(ctx, get(q.path(fmt.Sprintf("/jobs?limit=%d%s", pageJobs, query))), &page)
+	search := get(q.path(fmt.Sprintf("/jobs?limit=%d%s", pageJobs, query)))
+	search.workTime = searchTime
+	err = q.call(ctx, search, &page)
 	return page, err
 }
 

@@ -22,6 +22,7 @@ const (
 
 	noticeAfter      = time.Second
 	silenceFirst     = time.Second
+	searchTime       = 2 * time.Second // A broker searches so long before it answers with a page.
 	slowLinkPerByte  = 10 * time.Microsecond
 	attemptTimeMax   = time.Minute
 	attemptShareMax  = 0.8 // of the timeout. A single address may be a load balancer, so it gets a second attempt
@@ -42,6 +43,8 @@ type request struct {
 
 	// The other fields are for transport.call.
 
+	// workTime is the time that a healthy broker may need for the request.
+	workTime time.Duration
 	// isIdempotent means that a repeat gets the same answer, also while the first request is under way, as for a GET.
 	isIdempotent bool
 	// isSentOnce means that a repeat could do harm.
@@ -114,7 +117,7 @@ func (t *transport) call(ctx context.Context, r request, fields any) *Error {
 		attempts = context.WithoutCancel(ctx)
 	}
 	if r.method == http.MethodGet || r.isIdempotent {
-		r.silence = silenceFirst + time.Duration(len(r.body))*slowLinkPerByte
+		r.silence = silenceFirst + time.Duration(len(r.body))*slowLinkPerByte + r.workTime
 	}
 	var last *Error
 	mayHaveEffect, pauses := false, t.newPauses()

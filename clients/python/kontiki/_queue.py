@@ -248,7 +248,7 @@ class Queue:
                  "why": why, "limit": PAGE_JOBS}
         while True:
             given = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
-            page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}"))
+            page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}", is_search=True))
             if page.get("is_complete") is False:
                 logging.getLogger("kontiki").warning("The list of the queue %r may be incomplete. %s", self.name,
                                                      LATE_LETTERS)

@@ -22,6 +22,7 @@ CALLS_MAX = 32  # under way; further ones wait
 POLLS_MAX = 16
 NOTICE_SECONDS = 1
 SILENCE_SECONDS_FIRST = 1
+SEARCH_SECONDS = 2  # A broker searches so long before it answers with a page.
 SLOW_LINK_BYTES_PER_SECOND = 100_000
 ATTEMPT_SECONDS_MAX = 60
 ATTEMPT_SHARE_MAX = 0.8  # of the timeout. A single address may be a load balancer, so it gets a second attempt
@@ -38,6 +39,7 @@ class Request(NamedTuple):
     may_repeat: bool = True  # also after it may have taken effect
     is_poll: bool = False
     on_lost_answer: Callable[[], object] | None = None
+    is_search: bool = False
 
     @property
     def target(self) -> str:
@@ -51,7 +53,7 @@ class Request(NamedTuple):
         if self.method != "GET" and not self.has_tokens:
             return math.inf
         size = len(self.body) if isinstance(self.body, bytes) else 0
-        return SILENCE_SECONDS_FIRST + size / SLOW_LINK_BYTES_PER_SECOND
+        return SILENCE_SECONDS_FIRST + SEARCH_SECONDS * self.is_search + size / SLOW_LINK_BYTES_PER_SECOND
 
 
 class Answer(NamedTuple):

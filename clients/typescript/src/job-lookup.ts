@@ -92,7 +92,7 @@ export async function* pagesOf(
     let path = `/api/queues/${topic}/jobs?limit=${PAGE_JOBS}${parameter("state", state)}`;
     for (const name of FILTERS) if (filter[name] !== undefined) path += parameter(name, filter[name]);
     for (let cursor = ""; ;) {
-        const request: Request = { method: "GET", path: path + cursor };
+        const request: Request = { method: "GET", path: path + cursor, isSearch: true };
         const page = await caller.call<{ jobs: JobInfo[]; cursor: string | null; is_complete?: false }>(request);
         if (page.is_complete === false) {
             STDERR.warn(`The list of the queue "${topic}" may be incomplete. ${LATE_LETTERS}`);

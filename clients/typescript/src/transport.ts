@@ -26,6 +26,7 @@ const CALLS_MAX = 32; // under way at once, which bounds a client's connections
 const POLLS_MAX = 16;
 const NOTICE_MS = 1000;
 const FIRST_BYTE_MS = 1000;
+const SEARCH_MS = 2000; // A broker searches so long before it answers with a page.
 const SLOW_LINK_BYTES_PER_MS = 100;
 const ATTEMPT_MS_MAX = 60_000;
 const ATTEMPT_SHARE_MAX = 0.8; // of the timeout. A single address may be a load balancer, so it gets a second attempt
@@ -50,6 +51,7 @@ export interface Request {
     isSentOnce?: boolean;
     /** Polls wait only for each other, so they hold up no other call. */
     isPoll?: boolean;
+    isSearch?: boolean;
     /** No attempt begins after its abort. */
     signal?: AbortSignal;
     /** It is called for each failed attempt that may have taken effect. */
@@ -201,8 +203,9 @@ function withVersion(path: string): string {
 }
 
 /** The first attempt of a call gives a silent connection up early, unless that could change the call's result. */
-function firstByteMsOf({ method, isIdempotent, body }: Request): number {
+function firstByteMsOf({ method, isIdempotent, isSearch, body }: Request): number {
     if (method !== "GET" && !isIdempotent) return Infinity;
+    if (isSearch) return FIRST_BYTE_MS + SEARCH_MS;
     return FIRST_BYTE_MS + (typeof body === "string" ? body.length / SLOW_LINK_BYTES_PER_MS : 0);
 }
 

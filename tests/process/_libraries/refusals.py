@@ -1,4 +1,6 @@
 """Situations in which the brokers refuse a request until its time is over."""
+import time
+
 from .proxy import SILENCE
 from .scene import SHORT_LOCK_MS, has, same
 
@@ -42,6 +44,18 @@ def adds_that_wait_get_the_reason_and_later_ones_do_not(scene):
     later = call("add", "job", 1)
     has(later, kind="Unavailable")
     assert "full" not in later["message"], later
+
+
+def a_search_may_take_two_seconds(scene):
+    scene.create()
+    proxy = scene.proxy()
+    call = scene.caller([proxy.url], timeout=20).call
+    call("describe")
+    seen = len(proxy.requests)
+    proxy.fate = lambda path: None if len(proxy.requests) > seen else SILENCE
+    began = time.monotonic()
+    same(call("jobs", "ready")["value"], [])
+    assert time.monotonic() - began > 2, "the first attempt was given up while a broker could still search"
 
 
 def a_single_address_gets_a_second_attempt(scene):

@@ -26,6 +26,7 @@ SITUATIONS = {
     outages.a_stop_needs_no_broker: SHARED,
     outages.the_leader_dies: ALONE,
     refusals.a_single_address_gets_a_second_attempt: SHARED,
+    refusals.a_search_may_take_two_seconds: SHARED,
     refusals.a_refused_login_aborts_a_job_at_the_end_of_its_lock: SHARED,
     refusals.only_an_answer_of_a_broker_is_final: SHARED,
     refusals.silence_does_not_hide_the_answer_of_a_proxy: SHARED,
