@@ -75,6 +75,11 @@ PAGES = [
         Section("The Python library", ("python_libraries",),
                 "The jobs are the same. Celery acknowledges a job after its handler, as the others do.",
                 is_optional=False),
+        Section("The Go library", ("go_libraries",),
+                "The jobs are the same. Kontiki and asynq have their default settings, and River has "
+                "[its fastest ones](peers/README.md#job-libraries). River flushes its locks, and stores its verdicts "
+                "later in bulk.",
+                is_optional=False),
         Section("Results, and the option prefetch", ("library_speed",),
                 "These are loads of the TypeScript library. Only Kontiki's worker has that option.",
                 is_optional=False),

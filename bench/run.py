@@ -25,8 +25,8 @@ import rig
 import table
 import ways
 from scenarios import (Result, all_ways, buckets, builds, cluster, compaction, costs, depth, erasure, failover, features, flows,
-                       job_libraries, job_priorities, job_rates, kept_results, library_speed, many_queues, outbox, peers, pipelines,
-                       python_library, retrying, share_groups, steps, tiering)
+                       go_library, job_libraries, job_priorities, job_rates, kept_results, library_speed, many_queues, outbox, peers,
+                       pipelines, python_library, retrying, share_groups, steps, tiering)
 
 
 def by_name(*scenarios):
@@ -34,9 +34,9 @@ def by_name(*scenarios):
 
 
 # `peers` comes last, and gets the time that is left.
-FOR_PAGES = by_name(job_rates.jobs, job_libraries.libraries, python_library.python_libraries, library_speed.library_speed,
-                    steps.steps, steps.sleepers, pipelines.pipelines, pipelines.waiting_parents, all_ways.ways, costs.costs,
-                    peers.peers)
+FOR_PAGES = by_name(job_rates.jobs, job_libraries.libraries, python_library.python_libraries, go_library.go_libraries,
+                    library_speed.library_speed, steps.steps, steps.sleepers, pipelines.pipelines, pipelines.waiting_parents,
+                    all_ways.ways, costs.costs, peers.peers)
 WITHOUT_DOWNLOADS = FOR_PAGES | by_name(
     builds.other_build, failover.failover, cluster.idle, features.tls, features.transactions, compaction.compaction,
     flows.flows, flows.batch_limits, depth.depth, job_priorities.priorities, retrying.retrying, kept_results.kept_results,

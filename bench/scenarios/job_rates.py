@@ -57,6 +57,7 @@ class Workers:
     wanted: int  # the backlog at the start of a turn
     backlog: int = 0
     more: dict[str, Any] = field(default_factory=dict)  # options of job_meter.js
+    run: Callable[..., Run] = run_node
 
     def place(self) -> dict[str, Any]:
         return {"server": self.server, "queue": self.queue, **self.more}
@@ -65,12 +66,12 @@ class Workers:
         self.wanted = min(self.wanted, BACKLOG_BYTES_MAX // self.more.get("size", JOB_BYTES))
         if self.backlog < self.wanted:
             filling = "fill bullmq" if self.kind == "bullmq" else "fill"
-            self.backlog += run_node(kind=filling, backlog=self.wanted - self.backlog, **self.place())["added"]
+            self.backlog += self.run(kind=filling, backlog=self.wanted - self.backlog, **self.place())["added"]
 
     def turn(self, bench: Any) -> Run:
         times = {"warmup": bench.warmup(WARMUP_SECONDS), "seconds": min(TURN_SECONDS, bench.seconds)}
         self.fill()
-        run = run_node(kind=self.kind, workers=self.count, take=self.take, backlog=self.backlog, watch=self.watch,
+        run = self.run(kind=self.kind, workers=self.count, take=self.take, backlog=self.backlog, watch=self.watch,
                        **times, **self.place())
         if not run["consumed"]["messages"]:
             raise RuntimeError(f"the workers of {self.queue} have done no job")
