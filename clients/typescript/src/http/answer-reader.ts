@@ -1,3 +1,5 @@
+import { Body } from "./body.js";
+
 const HEAD_BYTES_MAX = 1 << 16;
 const HEAD_END = Buffer.from("\r\n\r\n");
 const LINE_END = Buffer.from("\r\n");
@@ -13,21 +15,21 @@ export class AnswerReader {
     /** Whether the connection can carry another request after this answer. */
     keepsAlive = false;
 
-    readonly #body: Buffer[] = [];
+    readonly #body = new Body();
     #expects: "head" | "chunk" | "trailer" | "nothing" = "head";
     #bodyBytesFirst = 0; // these come before the expected part. Infinity: until the connection ends
     #unread?: Buffer;
     #status = 0;
     #retryAfterMs?: number;
 
-    /** Gives the answer once it is whole. */
+    /** Gives the answer once it is whole. The caller may then write over the piece. */
     read(piece: Buffer): Incoming | undefined {
         const bytes = this.#unread ? Buffer.concat([this.#unread, piece]) : piece;
         this.#unread = undefined;
         for (let at = 0; ;) {
             if (this.#bodyBytesFirst > 0) {
                 const part = bytes.subarray(at, at + this.#bodyBytesFirst);
-                this.#body.push(part);
+                this.#body.add(part);
                 this.#bodyBytesFirst -= part.length;
                 if (this.#bodyBytesFirst > 0) return undefined;
                 at += part.length;
@@ -40,7 +42,7 @@ export class AnswerReader {
             const end = bytes.indexOf(mark, at);
             if (end < 0) {
                 if (bytes.length - at > HEAD_BYTES_MAX) throw new Error("the head of its answer is too long");
-                this.#unread = bytes.subarray(at);
+                this.#unread = Buffer.from(bytes.subarray(at));
                 return undefined;
             }
             const text = bytes.toString("latin1", at, end);
@@ -78,8 +80,7 @@ export class AnswerReader {
     }
 
     #answer(): Incoming {
-        const body = this.#body.length === 1 ? this.#body[0]! : Buffer.concat(this.#body);
-        return { status: this.#status, text: body.toString(), retryAfterMs: this.#retryAfterMs };
+        return { status: this.#status, text: this.#body.takeText(), retryAfterMs: this.#retryAfterMs };
     }
 }
 

@@ -10,6 +10,8 @@ const KAFKA_PORT = 9092;
 const IDLE_MS_MAX = 30_000; // a broker closes a connection after 60 s
 export const CONNECT_MS_FIRST = 1000;
 const CONNECT_MS_MAX = 8000;
+/** The connections of a thread share it, because each piece is consumed at once. */
+const READ_BUFFER = Buffer.allocUnsafeSlow(1 << 18);
 
 /** The connections of one address share it. */
 export interface Target {
@@ -43,9 +45,14 @@ export class Connection {
         const { host, port, certificates } = target;
         const begunAt = nowMs();
         const servername = net.isIP(host) ? undefined : host;
+        const callback = (bytes: number) => {
+            this.#read(READ_BUFFER.subarray(0, bytes));
+            return true;
+        };
+        const options = { host, port, onread: { buffer: READ_BUFFER, callback } };
         const socket = certificates
-            ? tls.connect({ host, port, servername, ...renewed(certificates) })
-            : net.connect(port, host);
+            ? tls.connect({ ...options, servername, ...renewed(certificates) })
+            : net.connect(options);
         this.#socket = socket;
         socket.once("lookup", () => this.#limitConnect());
         socket.once("connect", () => {
@@ -57,7 +64,6 @@ export class Connection {
             this.#isConnected = true;
             this.#send();
         });
-        socket.on("data", (piece: Buffer) => this.#read(piece));
         socket.on("error", (error: NodeJS.ErrnoException) => this.close(error.message || error.code));
         socket.on("end", () => {
             this.#finish(this.#exchange?.reader.end());
