@@ -122,7 +122,7 @@ await step("Back returns to the page of a list", async () => {
 });
 
 await step("blanks around a pasted id or name do not count", async () => {
-  await kontiki("queue add fresh hello --id invoice-7");
+  await kontiki("produce fresh --id invoice-7", { input: "hello\n" });
   await tab.go("queues");
   await tab.fill({ "Filter queues": " fresh " });
   await row("urgent").waitFor({ state: "detached" });
