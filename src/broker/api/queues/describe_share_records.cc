@@ -25,10 +25,9 @@ namespace {
 using kafka::ErrorCode;
 using ShareRecords = kafka::DescribeShareRecordsResponse;
 
-// The member of the group is the tether, and not its take.
+// The lists of members and workers have this name, and not the id of a take.
 std::string shown_member(const share::Holder* holder) {
-  if (holder == nullptr) return "";
-  return holder->taker.kind == Taker::Kind::kTethered ? holder->taker.name : holder->member;
+  return holder == nullptr ? "" : holder->taker.worker_name(holder->member);
 }
 
 constexpr std::size_t kDescribedRangesMax = 262'144;  // in one answer
