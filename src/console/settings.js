@@ -126,7 +126,7 @@ export function settingsTab(page, topic) {
         [
           {
             title: "Setting",
-            kind: "grow prose",
+            kind: "grow prose setting",
             cell: ({ name, meaning }) => [h("code", {}, name), h("div", { class: "muted" }, meaning)],
           },
           {

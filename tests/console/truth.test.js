@@ -39,6 +39,11 @@ await step("the holder of a lock has the name of its worker, also if the take ga
   assert.deepEqual(await region("Jobs").locator(".wide .worker").allInnerTexts(), ["web-1:4711", "http"]);
   assert.deepEqual((await region("Workers").locator(".grow code").allInnerTexts()).sort(), ["http", "web-1:4711"]);
   await tab.picture("locks");
+  await tab.go("consumers/group?name=urgent");
+  await tab.press("Show locks");
+  await tab.sees("web-1:4711", tab.dialog);
+  assert.deepEqual(await tab.dialog.locator("tbody .grow").allInnerTexts(), ["web-1:4711", "http"]);
+  await page.keyboard.press("Escape");
 });
 
 await step("queues with one dead-letter topic show their own letters, and a deleted one stops no redrive", async () => {
@@ -61,9 +66,10 @@ await step("queues with one dead-letter topic show their own letters, and a dele
   await kontiki("queue delete gone --force --yes");
   await tab.go("dead-letters/dlq.mail");
   await tab.press("Redrive all");
+  await tab.sees("1 letter stays, because there is no topic 'gone'", tab.dialog);
+  await tab.picture("redrive");
   await tab.confirm("Redrive");
-  await tab.sees(/7 dead letters.*1 letter stays, because there is no topic 'gone'/);
-  await tab.picture("redriven");
+  await tab.sees("Sent back 7 dead letters.");
   for (const [queue, ready] of Object.entries({ mail: "3", sms: "4" })) {
     await tab.go(`queues/${queue}`);
     await tab.polls(tab.count("Ready", ready));
