@@ -66,7 +66,7 @@ export async function waitGivesTheResultOrRejects() {
             const own = await declared(by, `-${resultsMs}`, { resultsMs });
             const added = await own.addMany([["virus"], null].map((data) => ({ name: "job", data })));
             await run(by, own, added, (job) => job.data);
-            if (resultsMs === 0) await assert.rejects(own.wait(added[0]), /ensure\(\{ resultsMs: null \}\)/);
+            if (resultsMs === 0) await assert.rejects(own.wait(added[0]), /results_ms was 0. With a longer time/);
             else assert.deepEqual(await own.wait(added[0]), ["virus"]);
             assert.equal(await own.wait(added[1]), null);
         }

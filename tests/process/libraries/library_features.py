@@ -80,7 +80,7 @@ class LibraryFeatures(NodeTest):
                 if queue.name == "new":
                     self.assertEqual(queue.wait(added[0]), ["virus"])
                 else:
-                    self.assertRaisesRegex(kontiki.KontikiError, r"ensure\(results_ms=None\)", queue.wait, added[0])
+                    self.assertRaisesRegex(kontiki.KontikiError, "results_ms was 0. With a", queue.wait, added[0])
                 self.assertIsNone(queue.wait(added[1]))
 
     def test_a_plain_queue_gets_no_setting_and_no_topic(self):
