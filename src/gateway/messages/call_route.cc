@@ -27,7 +27,7 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr auto kCallFields =
-    std::to_array<std::string_view>({"receipt", "name", "timeout", "digest", "children"});
+    std::to_array<std::string_view>({"receipt", "name", "timeout", "digest", "children", "for"});
 constexpr auto kChildFields = std::to_array<std::string_view>(
     {"queue", "value", "key", "id", "delay", "token", "priority", "headers", "ttl", "keeps_place"});
 // So many children without a key go to one partition, and the next ones to another. A small call is then one batch.
@@ -60,6 +60,7 @@ class ChildCall {
     const Task<> packing = call_.work_on_body(body_.size(), [&] { return pack(saved.unfinished); });
     co_await packing;
     co_await add_in_time(until_us);
+    if (waits_) co_await kafka_client::wait_in_steps(client(), delivery_, *waits_);
     json::object answer;
     answer["step"] = std::move(shown.front());
     co_return Answer(json::value(std::move(answer)));
@@ -90,6 +91,7 @@ class ChildCall {
     request_.name = fields.text("name");
     request_.wait_ms = wait_time_in(fields, "timeout").value_or(-1);
     if (fields.has("digest")) request_.digest = fields.text("digest");
+    if (fields.has("for")) waits_ = step_waits_in(fields, error);
     fields.text("receipt");
     const json::array& children = fields.array("children");
     if (!error.empty()) return check_body(error);
@@ -243,6 +245,8 @@ class ChildCall {
   std::map<std::string, Target> targets_;  // by queue; bounded by the children
   std::vector<Child> children_;
   kafka::CallChildrenRequest request_;
+  // With these, the request is also the verdict of the delivery.
+  std::optional<std::vector<kafka_client::StepWait>> waits_;
 };
 
 Task<Answer> call_children(Call& call, std::size_t turn) {

@@ -5,7 +5,6 @@
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_to_add.h"
 #include "gateway/messages/verdicts.h"
-#include "kafka_client/steps/held_steps.h"
 #include "kafka_client/steps/step_json.h"
 
 #include <array>
@@ -74,8 +73,7 @@ kafka_client::StepWait step_wait_in(const json::value& entry, std::string& error
 Task<Answer> let_job_wait(Call& call, const Delivery& delivery, const json::value& body) {
   std::string error;
   const JsonFields fields = only_fields(body, kWaitFields, error);
-  std::vector<kafka_client::StepWait> waits;
-  for (const json::value& entry : fields.array("for")) waits.push_back(step_wait_in(entry, error));
+  const std::vector<kafka_client::StepWait> waits = step_waits_in(fields, error);
   co_await check_body(error);
   co_await kafka_client::wait_in_steps(*call.client, delivery, waits);
   co_return Answer::of_text(std::string("{}"));
@@ -107,6 +105,12 @@ std::optional<std::int64_t> wait_time_in(const JsonFields& fields, std::string_v
   if (ms < 0 || ms > kStepWaitMsMax)
     fields.reject(name, R"(a time of at most 366 days with its unit, such as "500ms" or "10m")");
   return ms;
+}
+
+std::vector<kafka_client::StepWait> step_waits_in(const JsonFields& fields, std::string& error) {
+  std::vector<kafka_client::StepWait> waits;
+  for (const json::value& entry : fields.array("for")) waits.push_back(step_wait_in(entry, error));
+  return waits;
 }
 
 Task<> AttachedSteps::read(Client& client, const std::vector<kafka_client::Job>& jobs) {

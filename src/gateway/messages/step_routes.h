@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/calls/call.h"
+#include "kafka_client/steps/held_steps.h"
 #include "kafka_client/taking/job.h"
 
 #include <cstddef>
@@ -17,6 +18,9 @@ namespace kontiki::gateway {
 
 // The time of a wait, in ms. None if the field is missing. A wrong one sets the error of `fields`.
 std::optional<std::int64_t> wait_time_in(const JsonFields& fields, std::string_view name);
+
+// This function reads the list "for". `error` is that of `fields`.
+std::vector<kafka_client::StepWait> step_waits_in(const JsonFields& fields, std::string& error);
 
 // AttachedSteps: the saved steps that go out with the jobs of one take. They spare a worker a request before its handler.
 // The worker reads the steps of any further job itself, so no failure here fails the take. It lives as long as the take.
