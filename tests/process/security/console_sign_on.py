@@ -168,7 +168,7 @@ class Logins(SignOnTest):
         clock.step(601)
         self.expect_refusal(slow, slow.finish(query), "began more than ten minutes ago")
         with visitor.http().open("GET", "/topics/t/messages?from=beginning&follow=true") as stream:
-            self.assertEqual(json.loads(stream.readline())["value"], "first")
+            self.assertEqual(json.loads(next(line for line in stream if line.strip()))["value"], "first")
             clock.step(600)
             self.assertEqual(json.loads(stream.read())["error_code"], NOT_LOGGED_IN)
         self.assertIsNone(visitor.session()["user"])
