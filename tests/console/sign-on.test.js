@@ -32,11 +32,6 @@ async function signIn(tab, route, person) {
   await tab.press(person);
 }
 
-/** SHOTS names a folder for pictures. @param {Tab} tab @param {string} name */
-async function shoot(tab, name) {
-  if (process.env.SHOTS) await tab.page.screenshot({ path: `${process.env.SHOTS}/${name}.png` });
-}
-
 /** @param {Tab} tab */
 const loginForm = (tab) => tab.page.getByRole("heading", { name: "Log in" });
 
@@ -100,9 +95,9 @@ function troubles() {
       await tab.sees("You have no rights yet");
       await tab.sees("<b>guests</b>, sales");
       await tab.sees("kontiki acl allow kim read --topic '*' --group '*'");
-      await shoot(tab, "no-rights");
+      await tab.picture("sign-on-no-rights");
       await tab.page.setViewportSize({ width: 390, height: 700 });
-      await shoot(tab, "no-rights-phone");
+      await tab.picture("sign-on-no-rights-phone");
       await tab.follow("Topics");
       await tab.sees("You have no rights yet");
       await kontiki("acl allow kim read --topic * --group *");
@@ -121,7 +116,7 @@ function troubles() {
     visit(async (tab) => {
       await signIn(tab, "topics/orders", "deny");
       await tab.sees(`The sign-in has failed: the provider answers: access_denied, ${DENIAL}.`);
-      await shoot(tab, "refused");
+      await tab.picture("sign-on-refused");
       assert.equal(tab.page.url(), `${url}#/topics/orders`);
       await tab.follow(LINK);
       await tab.press("ann");
@@ -173,7 +168,7 @@ function end() {
       await setClockAhead(3600);
       await tab.sees("Your login has ended.");
       await tab.page.getByRole("link", { name: LINK }).waitFor();
-      await shoot(tab, "ended");
+      await tab.picture("sign-on-ended");
       await idle.polls(loginForm(idle));
     }));
 }
@@ -186,13 +181,13 @@ describe("single sign-on", () => {
       const route = "topics/orders/messages?text=first%20order";
       await tab.go(route);
       await tab.page.getByRole("link", { name: LINK }).waitFor();
-      await shoot(tab, "login");
+      await tab.picture("sign-on-login");
       await signIn(tab, route, "ann");
       await tab.sees("the first order");
       await tab.sees("ann@example.com", tab.page.locator("#account"));
       assert.ok(tab.page.url().startsWith(`${url}#/topics/orders/messages?`), tab.page.url());
       assert.equal(await tab.page.locator("[name=text]").inputValue(), "first order");
-      await shoot(tab, "signed-in");
+      await tab.picture("sign-on-signed-in");
     }));
 
   if (part === "cluster") for (const add of [people, troubles]) add();
