@@ -107,8 +107,8 @@ def page(served, results):
               "position and commit it. Stop them before you delete the topic. `kontiki consume` notices the new topic within about a",
               "second, commits nothing more, and ends with exit code 4. With `--group`, it reads the new topic instead if the group",
               "gave up the old partitions while the topic was missing.", "",
-              "`__consumer_offsets` is there and empty: committed offsets are told by OffsetFetch alone. So Burrow, which reads that",
-              "topic, sees no groups; kafka_exporter and kminion do. Cruise Control needs a plugin inside the broker.", "",
+              "Burrow and other tools can [read `__consumer_offsets`](../build/frameworks.md#burrow-and-other-readers-of-commits).",
+              "Cruise Control needs a plugin inside the broker.", "",
               "## Clients", ""]
     lines += clients_part(results)
     return "\n".join(lines) + "\n"

@@ -158,6 +158,13 @@ TEST_F(OffsetRecordsTest, AReaderFollowsCommitsAndDeletionsThroughFaults) {
   }
 }
 
+TEST_F(OffsetRecordsTest, OnlyAPatternThatNamesTheTopicMatchesIt) {
+  const ClusterTopics topics(world.broker(0).shard(0).cluster(), world.broker(0).shard(0).options());
+  EXPECT_THAT(topics.matching(".*").value(), testing::ElementsAre("t"));
+  EXPECT_THAT(topics.matching(".*(?:t$|__consumer_offsets).*").value(),
+              testing::UnorderedElementsAre("t", topic));
+}
+
 class OffsetRecordsUpgradeTest : public OffsetRecordsTest {
  protected:
   OffsetRecordsUpgradeTest() : OffsetRecordsTest({.nodes = 3, .shards = 2, .old_brokers = 1}) {}

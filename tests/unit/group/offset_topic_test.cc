@@ -177,7 +177,7 @@ TEST_F(OffsetTopicTest, TombstonesAndRememberedDeletionsAreBounded) {
   commit(name, 1, 1000);
   const Offset before = log.end();
   apply(DeleteGroup{name});
-  EXPECT_LE(log.size(), OffsetLog::kTombstoneBytesMax / name.size());
+  EXPECT_LE(log.size(), (OffsetLog::kTombstoneBytesMax + OffsetLog::kReplacedBytesMax) / name.size());
   EXPECT_LE(open().size(), OffsetTopic::kDeletionBytesMax / name.size());
   EXPECT_TRUE(topic.may_lack_tombstones(before));
 }
