@@ -37,7 +37,7 @@ WERROR ?= OFF
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
-.PHONY: dist libraries tar-arm64 build-arm64 image deploy-test settings-page test-all librdkafka release tuned test-tuned release-check due costs
+.PHONY: dist libraries go-module tar-arm64 build-arm64 image deploy-test settings-page test-all librdkafka release tuned test-tuned release-check due costs
 .PHONY: setup-first-tests script-programs unit-programs test-scripts test-units tidy-changed ecosystem
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
@@ -115,6 +115,9 @@ tar: setup-package $(PACKED)
 libraries:
 	@./setup.sh libraries
 	@tools/libraries.sh pack build/packages
+
+go-module:
+	@python3 -B tools/go_module.py '$(MODULE)'
 
 tar-arm64:
 	@./setup.sh chroot

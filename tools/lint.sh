@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Lints Python with flake8, and with mypy what is no test; shell with shellcheck; the console with prettier, tsc and eslint.
-# Any finding fails.
+# Lints Python with flake8, and with mypy what is no test; shell with shellcheck; the console with prettier, tsc and eslint;
+# Go with gofmt, go vet and staticcheck. Any finding fails.
 #   tools/lint.sh              all files but those in tools/lint_exempt.txt, which are older than this check
 #   tools/lint.sh <file>...    just these Python files and shell scripts
 #   tools/lint.sh console      just the console and its tests; a further --write formats them
-#   tools/lint.sh libraries    just clients/; `npm run format` in clients/typescript/lint formats that library
+#   tools/lint.sh libraries    just those for Python and TypeScript; `npm run format` in clients/typescript/lint formats that library
+#   tools/lint.sh go           just the library for Go, its example and its tests
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -48,11 +49,14 @@ if [[ ${1:-} == libraries ]]; then
     exit
 fi
 
+[[ ${1:-} != go ]] || exec tools/go.sh lint
+
 code=0
 wanted=("$@")
 if [[ $# -eq 0 ]]; then
     lint_console || code=1
     lint_libraries || code=1
+    tools/go.sh lint || code=1
     mapfile -t wanted < <(git ls-files --cached --others --exclude-standard | grep -vxFf tools/lint_exempt.txt || true)
 fi
 files=()

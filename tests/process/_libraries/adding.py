@@ -18,7 +18,7 @@ def one_library_adds_and_the_other_runs(scene):
     for is_repeat in (False, True):
         has(call("add", "later", None, delay=3600, unique_id="ü")["value"], id="ü", offset=1, is_repeat=is_repeat)
     same(round((call("get", "ü")["value"]["due_ms"] / 1000 - time.time()) / 3600), 1)
-    scene.language = {"python": "typescript", "typescript": "python"}[scene.language]
+    scene.language = {"python": "typescript", "typescript": "go", "go": "python"}[scene.language]
     has(scene.worker().awaits("start"), id=added["id"], name="grüße", data=data, key="ключ")
     has(call("wait", added), value=None)
 
@@ -40,9 +40,9 @@ def a_bad_add_stores_nothing(scene):
     has(call("add", "job", 1), kind="KontikiError", status=404)
     assert scene.queue not in scene.http.get("/topics")
     scene.create(unique_until="off")
-    setting = {"python": "unique_until", "typescript": "uniqueUntil"}[scene.language]
-    for text, options in (("delay", {"delay": "soon"}), ("dealy", {"dealy": 1}), ("key", {"key": 7}),
-                          ("empty", {"unique_id": ""}), (setting, {"unique_id": "u"})):
+    setting = {"python": "unique_until", "typescript": "uniqueUntil", "go": "UniqueUntil"}[scene.language]
+    slips = () if scene.is_go else (("delay", {"delay": "soon"}), ("dealy", {"dealy": 1}), ("key", {"key": 7}))
+    for text, options in (*slips, ("empty", {"unique_id": ""}), (setting, {"unique_id": "u"})):
         assert text in call("add", "job", 1, **options)["message"], options
         assert text in call("add_many", [{"name": "fine"}, {"name": "job", **options}])["message"], options
     has(call("add_many", []), value=[])
@@ -67,7 +67,8 @@ def concurrent_adds_share_requests_but_no_mistake(scene):
     jobs[-10]["unique_id"] = "refused"
     answers = scene.caller([proxy.url]).call("add_at_once", jobs)["value"]
     has(answers.pop(-10), status=400)
-    same([job["offset"] for job in answers], list(range(1099)))
+    offsets = [job["offset"] for job in answers]
+    same(sorted(offsets) if scene.is_go else offsets, list(range(1099)))  # goroutines have no order
     assert len(proxy.requests) < len(jobs) / 2, len(proxy.requests)
 
 
@@ -77,7 +78,7 @@ def a_schedule_is_declared_at_each_start(scene):
     for _ in range(2):
         has(call("schedule", scene.queue, "report", 1, cron="30 2 29 2 *", zone="Europe/Berlin"), value=None)
     has(scene.http.get(f"/api/schedules/{scene.queue}"), cron="30 2 29 2 *", zone="Europe/Berlin")
-    assert "either cron or every" in call("schedule", scene.queue, "report", 1)["message"]
+    assert "either cron or every" in call("schedule", scene.queue, "report", 1)["message"].lower()
     has(call("schedule", scene.queue, "report", 2, every=1, skip_unfinished=True), value=None)
     scene.worker().awaits("start", name="report", data=2, key=scene.queue)
     has(call("unschedule", scene.queue), value=None)

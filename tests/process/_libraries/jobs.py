@@ -189,8 +189,9 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
                               ("unknown", 3, "This worker has no handler for the name 'newer'")):
         job = scene.job(id)
         has(job, state="dead", delivery_count=tries)
-        assert job["last_error"].split("Error: ", 1)[-1].startswith(reason), job
-    assert "application." in json.dumps(scene.job("failed")["headers"]), "the letter has no trace"
+        assert re.split("Error: |panic: ", job["last_error"], maxsplit=1)[-1].startswith(reason), job
+    traced = "later" if scene.is_go else "failed"  # in Go, only a panic has a trace
+    assert "application." in json.dumps(scene.job(traced)["headers"]), "the letter has no trace"
     for id, tries, hours in (("retried", 1, 100), ("snoozed", 0, 1)):
         job = scene.job(id)
         same((job["delivery_count"], round((job["due_ms"] / 1000 - time.time()) / HOUR)), (tries, hours))
@@ -233,7 +234,7 @@ def run_needs_a_queue(scene):
     has(scene.worker().ends(), kind="KontikiError", status=404, code=40401)
     scene.http.post("/api/topics", {"name": scene.queue})
     assert "is not a queue" in scene.worker().ends()["message"]
-    assert re.search(r"ensure\(.*adopt", scene.caller().call("ensure")["message"])
+    assert re.search(r"ensure\(.*adopt|Ensure with Adopt", scene.caller().call("ensure")["message"])
 
 
 def a_deleted_queue_ends_the_worker(scene):

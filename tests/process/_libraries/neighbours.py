@@ -72,4 +72,5 @@ def a_client_without_a_broker_says_so(scene):
     [port] = free_ports(1)
     caller = scene.caller([f"http://127.0.0.1:{port}"], timeout=3)
     has(caller.call("ensure"), kind="Unavailable")
-    caller.logs(f"Waiting up to 3 s for a broker. http://127.0.0.1:{port} has not answered")
+    caller.logs("Waiting up to 3 s for a broker.")
+    caller.logs(f"http://127.0.0.1:{port} has not answered")

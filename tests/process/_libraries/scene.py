@@ -10,11 +10,12 @@ from pathlib import Path
 from _cluster import HANG_SECONDS, wait_until
 from _http import b64, v2_type
 
-from . import WITH_PYTHON_LIBRARY
+from . import GO_APPLICATION, RACE_OPTIONS, WITH_PYTHON_LIBRARY, compile_go
 from .proxy import Proxy
 
 HERE = Path(__file__).resolve().parent
-LANGUAGES = {"python": (sys.executable, HERE / "application.py"), "typescript": ("node", HERE / "application.mjs")}
+LANGUAGES = {"python": (sys.executable, HERE / "application.py"), "typescript": ("node", HERE / "application.mjs"),
+             "go": (GO_APPLICATION, "situations")}
 PROGRAMS = LANGUAGES | {way: (sys.executable, HERE / "python_worker.py", way)
                         for way in ("threads", "asyncio", "fork", "spawn", "forkserver")}
 FLOW_PROGRAMS = {"python-flows": (sys.executable, HERE / "flow_application.py"),
@@ -24,10 +25,15 @@ PROGRAMS |= FLOW_PROGRAMS | PYTHON_WAYS
 STEP_PROGRAMS = {f"steps-{way}": (sys.executable, HERE / "step_application.py", way)
                  for way in ("threads", "asyncio", "processes", "fake", "fake-asyncio")}
 STEP_PROGRAMS |= {"steps-typescript": ("node", HERE / "step_application.mjs", "worker"),
-                  "steps-typescript-fake": ("node", HERE / "step_application.mjs", "fake")}
+                  "steps-typescript-fake": ("node", HERE / "step_application.mjs", "fake"),
+                  "steps-go": (GO_APPLICATION, "steps")}
 PROGRAMS |= STEP_PROGRAMS
 LONG_LOCK_MS = 300_000
 SHORT_LOCK_MS = 6000
+
+
+def is_go(program):
+    return PROGRAMS[program][0] == GO_APPLICATION
 
 
 def until(what, condition):
@@ -52,8 +58,13 @@ class Application:
         with open(self.output, "w") as output, open(self.output.with_suffix(".err"), "w") as errors:
             self.process = scene.enter_context(subprocess.Popen(
                 command, stdin=subprocess.PIPE, stdout=output, stderr=errors, text=True, cwd=scene.folder,
-                env=WITH_PYTHON_LIBRARY))
+                env=WITH_PYTHON_LIBRARY | RACE_OPTIONS))
+        scene.callback(self.has_no_data_race)
         scene.callback(self.process.kill)
+
+    def has_no_data_race(self):
+        log = self.output.with_suffix(".err").read_text(errors="replace")
+        assert "DATA RACE" not in log, log[log.find("DATA RACE"):]
 
     def events(self, event, **fields):
         lines = map(json.loads, self.output.read_bytes().split(b"\n")[:-1])
@@ -96,6 +107,8 @@ class Scene(ExitStack):
         self.folder.mkdir()
         self.http = test.http
         self.urls = test.urls
+        # In Go, a misspelt option or a value of a wrong type does not compile.
+        self.is_go = is_go(language)
 
     def outputs(self):
         files = sorted([*self.folder.glob("*.out"), *self.folder.glob("*.err")])
@@ -169,6 +182,8 @@ def play(test, rows, at_once):
                 raise
 
     named = {f"{situation.__name__}-{language}": (situation, language) for situation, language in rows}
+    if any(is_go(language) for _, language in rows):
+        compile_go()
     with ThreadPoolExecutor(at_once) as pool:
         playing = {name: pool.submit(play_one, *row) for name, row in named.items() if os.getenv("ONLY", "") in name}
         for name, outcome in playing.items():

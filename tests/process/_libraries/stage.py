@@ -5,7 +5,8 @@ import os
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
-from .scene import LONG_LOCK_MS, Application, Scene, has, same, until
+from . import compile_go
+from .scene import LONG_LOCK_MS, Application, Scene, has, is_go, same, until
 
 QUEUES = {"main": {}, "other": {}, "keyed": {"ordered": True}, "single": {"concurrency": 1}, "idle": {}}
 RULES = {"lock_ms": LONG_LOCK_MS, "backoff_ms": 0, "backoff_max_ms": 0, "keep_ms": None, "tries": 3}
@@ -45,7 +46,7 @@ class Stage(Scene):
     def __init__(self, test, name, way):
         super().__init__(test, name, way)
         self.is_fake = "fake" in way
-        self.is_concurrent = "asyncio" in way or "typescript" in way
+        self.is_concurrent = "asyncio" in way or "typescript" in way or self.is_go
         self.prefix = "" if self.is_fake else f"{self.queue}."
         self.queue = "main"
         self.apps = []
@@ -166,6 +167,8 @@ def play(test, situations, ways):
                     break
         return failures
 
+    if any(map(is_go, ways)):
+        compile_go()
     with ThreadPoolExecutor(len(ways)) as pool:
         for failures in pool.map(play_way, ways):
             for name, error in failures.items():

@@ -1,4 +1,4 @@
-"""One table of situations, for the libraries of Python and TypeScript and three real brokers.
+"""One table of situations, for the libraries of Python, TypeScript and Go, and three real brokers.
 
 ONLY=text runs the situations whose name and language contain the text, such as ONLY=timeout or ONLY=python.
 A handler holds its job until the situation lets it go, so no result depends on the machine's speed.

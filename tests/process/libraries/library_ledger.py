@@ -1,4 +1,4 @@
-"""Both libraries add and run jobs while brokers, workers and connections are killed.
+"""The three libraries add and run jobs while brokers, workers and connections are killed.
 
 Each job is stored once, and runs again only if its worker died or lost its lock. LEDGER_JOBS sets the number of jobs.
 Beside jobs that crash, hang, leak and compute, every sound job of Python's workers succeeds.
@@ -18,15 +18,15 @@ from pathlib import Path
 
 from _cluster import HANG_SECONDS, ProcessTest, wait_until
 from _http import Http
-from _libraries import WITH_PYTHON_LIBRARY, compile_typescript
+from _libraries import GO_APPLICATION, RACE_OPTIONS, WITH_PYTHON_LIBRARY, compile_go, compile_typescript
 
 JOBS = int(os.getenv("LEDGER_JOBS", "2000"))
-ROUNDS = max(JOBS // 5000, 2)  # each kills a broker and a worker
+ROUNDS = max(JOBS // 5000, 3)  # each kills a broker and a worker
 CONCURRENCY = 32
 REPEATS_MAX = CONCURRENCY + 1024  # after a crash, as the guarantees say
 CUT_EVERY = 20  # of the pieces of answers
 APPLICATION = Path(__file__).resolve().parents[1] / "_libraries/ledger_application"
-PROGRAMS = (sys.executable, f"{APPLICATION}.py"), ("node", f"{APPLICATION}.mjs")
+PROGRAMS = (sys.executable, f"{APPLICATION}.py"), ("node", f"{APPLICATION}.mjs"), (GO_APPLICATION, "ledger")
 
 
 class Cutter(socketserver.ThreadingTCPServer):
@@ -62,7 +62,7 @@ class Application(subprocess.Popen):
         urls = urls or [f"http://{broker.http}" for broker in test.brokers]
         with open(self.output, "a") as output:
             super().__init__(["setpriv", "--pdeathsig", "KILL", *program, role, str(CONCURRENCY), *urls], text=True,
-                             stdin=subprocess.PIPE, stdout=output, env=WITH_PYTHON_LIBRARY)
+                             stdin=subprocess.PIPE, stdout=output, env=WITH_PYTHON_LIBRARY | RACE_OPTIONS)
         test.enterContext(self)
         test.addCleanup(self.kill)
 
@@ -86,6 +86,7 @@ class LibraryLedger(ProcessTest):
 
     def test_each_job_is_stored_once_and_runs_again_only_for_a_reason(self):
         compile_typescript()
+        compile_go()
         brokers = self.cluster(1, 2, 3)
         http = Http(brokers[0])
         http.post("/api/queues", {"name": "ledger", "partitions": 2, "tries": None, "lock_ms": 3000, "keep_ms": None,
@@ -98,13 +99,14 @@ class LibraryLedger(ProcessTest):
         total = 0
         for turn in range(ROUNDS):
             leader = self.leader_of(brokers, "ledger", turn % 2)
+            language = turn % len(PROGRAMS)
             for adder in adders:
                 print(total, total := total + share, file=adder.stdin, flush=True)
-            adders[turn % 2].awaits_lines(turn * share + share // 3)
+            adders[language].awaits_lines(turn * share + share // 3)
             leader.kill()
-            killed.append(workers[turn % 2])
+            killed.append(workers[language])
             killed[-1].kill()
-            workers[turn % 2] = Application(self, PROGRAMS[turn % 2], "work", of_workers)
+            workers[language] = Application(self, PROGRAMS[language], "work", of_workers)
             for adder in adders:
                 adder.awaits_lines((turn + 1) * share)
             leader.start()

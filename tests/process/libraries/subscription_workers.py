@@ -42,7 +42,7 @@ def it_is_deleted_only_once_its_worker_has_stopped(scene):
     worker = scene.worker(queues=[f"{scene.queue}/billing"], handlers={"placed": {}})
     scene.add("shipped", unwanted=None)
     has(worker.awaits("error"), id="unwanted")
-    assert "handler '*'" in worker.awaits("error")["message"]
+    assert ("HandleOthers" if scene.is_go else "handler '*'") in worker.awaits("error")["message"]
     same(scene.http.ask("DELETE", f"{group}&force=true")[0], 409)
     worker.process.terminate()
     worker.ends()
