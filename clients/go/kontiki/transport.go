@@ -264,8 +264,8 @@ func read(from *address, r request, answer answer, body []byte, fields any) *Err
 	switch {
 	case malformed != nil || told.Code == 0:
 		route, _, _ := strings.Cut(r.path, "?")
-		err = newError("%s has answered %s %s with status %d, and without the JSON of Kontiki's API. %s",
-			from.base, r.method, route, answer.status, foreignAnswerTip).causedBy(malformed)
+		err = newError("%s %s%s has got an answer with status %d, and without the JSON of Kontiki's API. %s",
+			r.method, from.base, route, answer.status, foreignAnswerTip).causedBy(malformed)
 		err.Status = answer.status
 		// A repeat may pass, unless the request is at fault.
 		if !slices.Contains([]int{400, 413, 414, 431}, answer.status) {
