@@ -47,6 +47,7 @@ const (
 	codeNoQueue       = 40401
 	codeNoGroup       = 40405
 	codeNotFound      = 40406
+	codeNoMethod      = 40501
 	codeConflict      = 40903
 	codeNotHolder     = 40904
 	codeStepDiffers   = 40905

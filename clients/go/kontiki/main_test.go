@@ -29,7 +29,8 @@ var (
 
 func TestMain(m *testing.M) {
 	var err error
-	if broker, err = kontikitest.Start(context.Background()); err != nil {
+	// Some tests reach it through a proxy.
+	if broker, err = kontikitest.Start(context.Background(), "--http-open", "true"); err != nil {
 		log.Fatal(err)
 	}
 	client = broker.Client

@@ -27,7 +27,7 @@ const (
 	attemptTimeMax   = time.Minute
 	attemptShareMax  = 0.8 // of the timeout. A single address may be a load balancer, so it gets a second attempt
 	reusedBytesMax   = 8 << 20
-	unknownVersion   = `The parameter "library" is unknown` // from brokers up to 0.7
+	unknownVersion   = `The parameter "library" is unknown` // from brokers up to 0.7, unless they lack the method
 	foreignAnswerTip = "Check the URL, and any proxy before the brokers."
 )
 
@@ -271,7 +271,7 @@ func read(from *address, r request, answer answer, body []byte, fields any) *Err
 		if !slices.Contains([]int{400, 413, 414, 431}, answer.status) {
 			err.kind, err.MayHaveEffect = ErrUnavailable, true
 		}
-	case told.Code == codeBadRequest && strings.HasPrefix(told.Message, unknownVersion):
+	case told.Code == codeNoMethod, told.Code == codeBadRequest && strings.HasPrefix(told.Message, unknownVersion):
 		err = brokerError(codeOldBroker,
 			"The library has version "+Version+", and the broker has 0.7 or older. Upgrade the brokers first.")
 	default:

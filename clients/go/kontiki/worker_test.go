@@ -242,7 +242,9 @@ func TestProgressBackoffAndConcurrencyChangeDuringTheRun(t *testing.T) {
 		both.Done()
 		both.Wait()
 		return nil, errors.Join(err, io.EOF)
-	}, kontiki.BackoffFunc(func(_ *kontiki.Delivery, err error) (time.Duration, bool) { return 9 * time.Hour, errors.Is(err, io.EOF) }))
+	}, kontiki.BackoffFunc(func(_ *kontiki.Delivery, err error) (time.Duration, bool) {
+		return 9 * time.Hour, errors.Is(err, io.EOF)
+	}))
 	added := s.must(client.AddMany(s.ctx, []kontiki.NewJob[any]{task.Job(nil), task.Job(nil, kontiki.Backoff(2*time.Hour))}))
 	s.start(worker)
 	s.until("the progress shows", func() bool { return s.must(s.queue.Get(s.ctx, added[0])).Progress == `{"done":3}` })
