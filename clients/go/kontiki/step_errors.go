@@ -5,69 +5,8 @@ import (
 	"slices"
 )
 
-const (
-	savedErrorsMax     = 8 // of the errors that a step's error wraps
-	savedErrorBytesMax = 4096
-)
-
 var errSuspended = errorOfKind(ErrSuspended,
 	"The job waits, or its worker stops. The handler runs again afterwards. Return this error.")
-
-// StepError is the error of a step's function. If the handler returns it, the step runs again in the next try.
-//
-// If the handler goes on to another step or wait, the error is saved, and later deliveries get it again without
-// running the function. [errors.Is] then compares types and messages, and [errors.As] finds only the StepError.
-type StepError struct {
-	// Step is the name of the step.
-	Step string
-	// Type is the Go type of the function's error, such as "*fs.PathError".
-	Type string
-
-	saved savedError
-	cause error // nil in a later delivery
-	// The mutex of the job's steps guards this.
-	isSaved bool
-}
-
-// savedError is the value of a failed step. The other libraries have the same first two fields.
-type savedError struct {
-	Type    string       `json:"type"`
-	Message string       `json:"message"`
-	Wrapped []savedError `json:"wrapped,omitzero"`
-}
-
-func savedFormOf(err error) savedError {
-	return savedError{Type: fmt.Sprintf("%T", err), Message: cut(fmt.Sprint(err), savedErrorBytesMax)}
-}
-
-func newStepError(step string, cause error) *StepError {
-	saved := savedFormOf(cause)
-	for _, wrapped := range withCauses(cause, savedErrorsMax)[1:] {
-		saved.Wrapped = append(saved.Wrapped, savedFormOf(wrapped))
-	}
-	return &StepError{Step: step, Type: saved.Type, saved: saved, cause: cause}
-}
-
-// Error gives the message of the function's error.
-func (e *StepError) Error() string {
-	if e.cause != nil {
-		return e.cause.Error()
-	}
-	return e.saved.Message
-}
-
-// Unwrap gives the function's error, or nil if an earlier delivery has saved it.
-func (e *StepError) Unwrap() error { return e.cause }
-
-// Is reports whether a saved error had, or wrapped, the type and the message of the target.
-func (e *StepError) Is(target error) bool {
-	if e.cause != nil {
-		return false
-	}
-	wanted := savedFormOf(target)
-	matches := func(one savedError) bool { return one.Type == wanted.Type && one.Message == wanted.Message }
-	return matches(e.saved) || slices.ContainsFunc(e.saved.Wrapped, matches)
-}
 
 // WaitTimeoutError means that no signal has come [Within] the limit of [Delivery.WaitFor].
 // If the handler returns it, also wrapped, the job is rejected, and a redrive repeats the wait.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -85,10 +87,7 @@ type scope struct {
 	step *runningStep
 }
 
-type runningStep struct {
-	name                    string
-	hasEnded, isInterrupted bool
-}
+type runningStep struct{ hasEnded, isInterrupted bool }
 
 type scopeKey struct{}
 
@@ -181,12 +180,27 @@ func (l *lease) sendStep(route string, body []byte, fields any) error {
 func (s *steps) scopeOf(ctx context.Context) scope {
 	found, _ := ctx.Value(scopeKey{}).(scope)
 	if found.steps != s {
-		return scope{steps: s, branch: &s.root}
+		found = scope{steps: s, branch: &s.root}
 	}
 	if found.step != nil && found.step.hasEnded {
 		found.step = nil
 	}
+	// A wait with the handler's context would block until the end of its own step.
+	if found.step == nil && found.branch.running > 0 && isCalledByStep() {
+		found.step = new(runningStep)
+	}
 	return found
+}
+
+func isCalledByStep() bool {
+	var callers [256]uintptr
+	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers[:])])
+	for {
+		frame, hasMore := frames.Next()
+		if isStep := strings.HasSuffix(frame.Function, "/kontiki.(*lease).runStep"); isStep || !hasMore {
+			return isStep
+		}
+	}
 }
 
 func (l *lease) checkOpen(ctx context.Context, at scope) error {
@@ -217,8 +231,8 @@ func (l *lease) begin(ctx context.Context, step stepName) (scope, *savedStep, er
 			stepNameBytesMax, step.Name)
 	}
 	if at.step != nil {
-		return at, nil, stepRefusal(codeBadRequest, "The step %q is inside the step %q. Steps cannot be nested.",
-			step.Name, at.step.name)
+		return at, nil, stepRefusal(codeBadRequest, "The step %q is inside another step. Steps cannot be nested.",
+			step.Name)
 	}
 	if err := l.checkOpen(ctx, at); err != nil {
 		return at, nil, err

@@ -15,7 +15,7 @@ const stepWaitMax = 366 * 24 * time.Hour
 // its value is saved.
 //
 // A name has 1 to 256 bytes, and may be used once in a delivery. The value passes through JSON, also in the first run.
-// The function's error comes as a [*StepError]. Inside the function, use only its own context.
+// The function's error comes as a [*StepError].
 //
 // Like the other calls for steps, it can fail with [ErrStepRefused], [ErrLockLost] and [ErrSuspended]. Return those.
 func (d *Delivery) Step[T any](ctx context.Context, name string, work func(context.Context) (T, error)) (T, error) {
@@ -50,7 +50,7 @@ func (l *lease) step(
 		if err != nil {
 			return "", err
 		}
-		return "", &StepError{Step: name, Type: told.Type, saved: told, isSaved: true}
+		return "", &StepError{Step: name, saved: told, isSaved: true}
 	case saved != nil:
 		return saved.Value, nil
 	case l.mustStop():
@@ -76,7 +76,7 @@ func (l *lease) step(
 func (l *lease) runStep(
 	ctx context.Context, at scope, name string, work func(context.Context) (any, error),
 ) (result any, err error) {
-	at.step = &runningStep{name: name}
+	at.step = new(runningStep)
 	defer func() {
 		l.steps.mutex.Lock()
 		defer l.steps.mutex.Unlock()
@@ -217,7 +217,7 @@ func (d *Delivery) Together(ctx context.Context, functions ...func(context.Conte
 	defer s.mutex.Unlock()
 	at := s.scopeOf(ctx)
 	if at.step != nil {
-		return stepRefusal(codeBadRequest, "Together is inside the step %q. Steps cannot be nested.", at.step.name)
+		return stepRefusal(codeBadRequest, "Together is inside a step. Steps cannot be nested.")
 	}
 	if err := l.checkOpen(ctx, at); err != nil {
 		return err
@@ -247,14 +247,17 @@ func (d *Delivery) Together(ctx context.Context, functions ...func(context.Conte
 
 // merge ends the branches of Together.
 func (l *lease) merge(at scope, branches []branch, errs []error) error {
-	s, isSuspended := &l.steps, false
+	s, isSuspended := &l.steps, slices.ContainsFunc(branches, func(own branch) bool { return own.isClosed })
 	for index := range branches {
-		at.branch.caught = append(at.branch.caught, branches[index].caught...)
+		own := &branches[index]
+		at.branch.caught = append(at.branch.caught, own.caught...)
 		// A branch that waits may have reworded ErrSuspended.
-		if branches[index].isClosed {
-			if isSuspended = true; !isOfStep(errs[index]) {
-				errs[index] = nil
-			}
+		if own.isClosed && !isOfStep(errs[index]) {
+			errs[index] = nil
+		}
+		// That step may have been the one that asks for the signal.
+		if isSuspended && !own.isClosed && errs[index] == nil && len(own.caught) > 0 {
+			errs[index] = own.caught[0]
 		}
 	}
 	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })

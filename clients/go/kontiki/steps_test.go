@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"kontiki.invalid/kontiki.git/clients/go/kontiki"
@@ -20,13 +21,17 @@ func TestACaughtErrorOfAStepComesAgainWithoutItsFunction(t *testing.T) {
 	worker.Handle(task, func(ctx context.Context, job *kontiki.Job[any]) (string, error) {
 		_, failure := job.Step(ctx, "read", func(context.Context) (string, error) {
 			if runs.Add(1) == 1 {
-				return "", fmt.Errorf("no template: %w", fs.ErrNotExist)
+				return "", fmt.Errorf("no template: %w", &fs.PathError{Op: "open", Path: "mail.txt", Err: syscall.ENOENT})
 			}
 			return "", nil
 		})
 		if failure == nil {
 			return "mended", nil
-		} else if !errors.Is(failure, fs.ErrNotExist) || errors.Is(failure, fs.ErrExist) {
+		}
+		path, _ := errors.AsType[*fs.PathError](failure)
+		number, _ := errors.AsType[syscall.Errno](failure)
+		if !errors.Is(failure, fs.ErrNotExist) || errors.Is(failure, fs.ErrExist) || number != syscall.ENOENT ||
+			path.Error() != "open mail.txt: "+number.Error() || !errors.Is(path, syscall.ENOENT) {
 			return "", kontiki.Reject(failure)
 		}
 		if err := job.Sleep(ctx, "pause", 0); err != nil {
@@ -87,6 +92,17 @@ func TestAWaitOnAnotherGoroutineInterruptsNoStep(t *testing.T) {
 	s.check(s.queue.Signal(s.ctx, added, "answer", "yes"))
 	s.same(s.must(task.Wait(s.ctx, client, added)), "yes")
 	s.same(runs.Load(), int32(1))
+}
+
+func TestAWaitInsideAStepIsRefusedAlsoWithTheHandlersContext(t *testing.T) {
+	s := newScene(t)
+	task := s.task[any, any]("job")
+	worker := s.worker(kontiki.WorkerConfig{})
+	worker.Handle(task, func(ctx context.Context, job *kontiki.Job[any]) (any, error) {
+		return job.Step(ctx, "outer", func(context.Context) (any, error) { return job.WaitFor[any](ctx, "inner") })
+	})
+	s.start(worker)
+	s.contains(s.inState(s.must(task.Add(s.ctx, client, nil)), "dead").LastError, "cannot be nested")
 }
 
 func TestAPanicBesideAWaitFailsTheTry(t *testing.T) {

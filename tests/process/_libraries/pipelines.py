@@ -120,7 +120,7 @@ def a_wrong_call_stores_no_child(stage):
     for children, text in (
         *(([good, child(["value", 1], **{option: "x"})], "a child cannot have")
           for option in ("unique_id", "batch", "after", "token")),
-        ([good, {"data": 1}], "needs the field queue"),
+        ([good, {"data": 1}], "is not the name of a queue" if stage.is_go else "needs the field queue"),
         ([good, child(["value", 1], priority="urgent")], "priority must be"),
         ([good, child(["value", 1], "keyed", key="a", priority="high")], "ordered"),
     ):

@@ -46,7 +46,8 @@ class Stage(Scene):
     def __init__(self, test, name, way):
         super().__init__(test, name, way)
         self.is_fake = "fake" in way
-        self.is_concurrent = "asyncio" in way or "typescript" in way or self.is_go
+        self.has_races = "asyncio" in way or "typescript" in way  # a wait in Go returns at once
+        self.is_concurrent = self.has_races or self.is_go
         self.prefix = "" if self.is_fake else f"{self.queue}."
         self.queue = "main"
         self.apps = []

@@ -144,7 +144,7 @@ def several_waits_end_in_any_order(stage):
 
 
 def the_loser_of_a_race_holds_nothing_up(stage):
-    if not stage.is_concurrent:
+    if not stage.has_races:
         return
     waits = ["wait_for", "never"], ["sleep", "limit", DAY], ["wait_for", "early"]
     for race, between in ("race", ["value", None]), ("race_of_waits", ["pause", 0.1]):
@@ -155,7 +155,7 @@ def the_loser_of_a_race_holds_nothing_up(stage):
 
 
 def a_race_keeps_its_winner(stage):
-    if not stage.is_concurrent:
+    if not stage.has_races:
         return
     job = stage.run(["race", ["wait_for", "a"], ["wait_for", "b"]], ["wait_for", "end"])
     stage.shown(job, state="waiting")
@@ -165,7 +165,7 @@ def a_race_keeps_its_winner(stage):
 
 
 def the_loser_of_a_race_can_be_awaited_again(stage):
-    if not stage.is_concurrent:
+    if not stage.has_races:
         return
     job = stage.run(["remind", ["wait_for", "approval"], ["sleep", "patience", 0], step("remind")])
     stage.has_run("remind")
@@ -232,7 +232,8 @@ def a_redrive_repeats_an_uncaught_timeout(stage):
         stage.time_out(job)
         letter = stage.dies(job, text)
         same([one["name"] for one in letter["steps"] if one.get("is_failed")], ["approval"])
-        same(letter["delivery_count"], 1 if stage.is_fake or text == "WaitTimeout" else 3)
+        # In Go, wrapping is the usual way to pass an error on.
+        same(letter["delivery_count"], 1 if stage.is_fake or stage.is_go or text == "WaitTimeout" else 3)
         stage.redrive(job)
         stage.shown(job, state="waiting", why="signal")
         stage.signal(job, "approval", "yes")

@@ -7,10 +7,10 @@ from library_steps import TableTest
 
 class StepWays(TableTest):
     def test_steps(self):
-        self.play_with_brokers(steps, ["steps-threads", "steps-asyncio", "steps-processes"])
+        self.play_with_brokers(steps, ["steps-threads", "steps-asyncio", "steps-processes", "steps-go"])
 
     def test_pipelines(self):
-        self.play_with_brokers(pipelines, ["steps-typescript", "steps-asyncio", "steps-processes"])
+        self.play_with_brokers(pipelines, ["steps-typescript", "steps-asyncio", "steps-processes", "steps-go"])
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"os"
@@ -51,6 +52,10 @@ type pair struct{}
 
 func (pair) MarshalJSON() ([]byte, error) { return []byte("[1,2]"), nil }
 
+type declined struct{ Code int }
+
+func (d *declined) Error() string { return fmt.Sprint("declined with ", d.Code) }
+
 func within(timeout jsontext.Value) []kontiki.WaitOption {
 	if timeout.Kind() == jsontext.KindNull {
 		return nil
@@ -84,6 +89,23 @@ func (p player) run(ctx context.Context, instruction jsontext.Value) (any, error
 		return job.Call(ctx, text(0), taskOf(text(1), "run").Job(rest[2], own.as[kontiki.AddOption]()...), limit...)
 	case "call_many":
 		return job.CallMany(ctx, text(0), jobsOf("", "run", rest[1]), within(rest[2])...)
+	case "stamped":
+		var children []kontiki.NewJob[any]
+		for _, value := range read[[]int](rest[1]) {
+			children = append(children, taskOf("other", "run").Job(must(json.Marshal([]any{"value", value, now(), uuid.New()}))))
+		}
+		return job.CallMany(ctx, text(0), children)
+	case "unless_declined":
+		value, failure := p.run(ctx, rest[0])
+		own, isDeclined := errors.AsType[*declined](failure)
+		if !isDeclined {
+			return value, failure
+		}
+		value, err := p.run(ctx, rest[1])
+		if err == nil && read[bool](rest[2]) {
+			err = failure
+		}
+		return []any{own.Code, own.Error(), value}, err
 	case "loop":
 		return p.loop(ctx, read[int](rest[0]), read[[]jsontext.Value](rest[1]))
 	case "each":
@@ -147,6 +169,8 @@ func (p player) runPlain(ctx context.Context, name string, argument jsontext.Val
 		return pair{}, nil
 	case "no_json":
 		return make(chan int), nil
+	case "decline":
+		return nil, &declined{51}
 	case "fail":
 		return nil, errors.New("failed on purpose")
 	case "reject":
