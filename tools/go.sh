@@ -10,7 +10,7 @@ command -v go >/dev/null || {
     exit 1
 }
 built=$PWD/build/go
-modules=(clients/go clients/go/examples/tracing tests/process/_libraries/go)
+modules=(clients/go clients/go/examples/tracing tests/process/_libraries/go bench/go)
 
 lint() {
     local module code=0

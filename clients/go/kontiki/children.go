@@ -17,7 +17,9 @@ const childrenMax = 10_000
 // a worker. If the child is not accepted, or has not ended [Within] the limit, it gives a [*ChildFailedError].
 //
 // A child cannot have the options [UniqueID], [Token], [InBatch], [After] and [MayBeEmpty].
-func (d *Delivery) Call[Result any](ctx context.Context, step string, child NewJob[Result], options ...WaitOption) (Result, error) {
+func (d *Delivery) Call[Result any](
+	ctx context.Context, step string, child NewJob[Result], options ...WaitOption,
+) (Result, error) {
 	return only(d.CallMany(ctx, step, []NewJob[Result]{child}, options...))
 }
 
@@ -88,7 +90,8 @@ func (c *call) run(ctx context.Context, given *settings) ([]ChildInfo, error) {
 		return nil, &ChildFailedError{c.step, saved.Children, saved.Error}
 	}
 	if len(saved.Children) != len(c.children) {
-		return nil, newError("The answer to a call of %d children has %d. %s", len(c.children), len(saved.Children), foreignAnswerTip)
+		return nil, newError("The answer to a call of %d children has %d. %s",
+			len(c.children), len(saved.Children), foreignAnswerTip)
 	}
 	return saved.Children, nil
 }
@@ -209,7 +212,8 @@ func (q *Queue) Children(ctx context.Context, job JobRef, step, state string) it
 				Children []*ChildInfo `json:"children"`
 			}
 			query := ref.query() + parameter("step", step) + parameter("state", state)
-			if err = q.call(ctx, get(q.path(fmt.Sprintf("/job/children?%s&limit=%d&skip=%d", query, pageRows, skip))), &page); err != nil {
+			path := q.path(fmt.Sprintf("/job/children?%s&limit=%d&skip=%d", query, pageRows, skip))
+			if err = q.call(ctx, get(path), &page); err != nil {
 				break
 			}
 			for _, child := range page.Children {

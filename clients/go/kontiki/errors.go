@@ -43,7 +43,6 @@ var (
 // The codes of the HTTP API that the library tells apart.
 const (
 	codeBadRequest    = 40001
-	codeTopicExists   = 40002
 	codeNoQueue       = 40401
 	codeNoGroup       = 40405
 	codeNotFound      = 40406

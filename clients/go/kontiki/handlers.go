@@ -142,7 +142,10 @@ func (w *Worker) accept(l *lease, result any) *verdict {
 	}
 	var text []byte
 	var problem *Error
-	if err := recovering(func() error { text, problem = encodeWithin("The result", result, valueBytesMax); return nil }); err != nil {
+	if err := recovering(func() error {
+		text, problem = encodeWithin("The result", result, valueBytesMax)
+		return nil
+	}); err != nil {
 		problem = newError("The result cannot be stored: %v", err).causedBy(err)
 	}
 	switch {

@@ -87,7 +87,8 @@ func (l *lease) runStep(
 	enter := func(ctx context.Context, hook Hook, next action) error {
 		return hook.AroundStep(ctx, &l.job, name, next)
 	}
-	err = around(context.WithValue(ctx, scopeKey{}, at), l.worker.client.hooks.step, enter, func(ctx context.Context) (err error) {
+	ctx = context.WithValue(ctx, scopeKey{}, at)
+	err = around(ctx, l.worker.client.hooks.step, enter, func(ctx context.Context) (err error) {
 		result, err = work(ctx)
 		return err
 	})

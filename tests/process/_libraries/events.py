@@ -74,7 +74,8 @@ def a_topic_keeps_unfinished_events_and_a_slip_creates_nothing(scene):
     has(call("ensure", queue=f"{topic}billing"), value=None)
     has(settings(), **{"retention.unfinished": "true", "retention.ms": "3600000"})
     assert "has only 1 partition" in call("ensure", queue=topic, partitions=2)["message"]
-    assert ("Ensure first" if scene.is_go else "ensure() first") in scene.worker(queues=[f"{topic}biling"]).ends()["message"]
+    advice = "Ensure first" if scene.is_go else "ensure() first"
+    assert advice in scene.worker(queues=[f"{topic}biling"]).ends()["message"]
     assert "of its own" in scene.worker(queues=[f"{topic}billing", "mail"]).ends()["message"]
 
     fates = iter([CUT_ANSWER])

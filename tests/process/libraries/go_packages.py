@@ -65,7 +65,8 @@ class GoPackages(ProcessTest):
             mailer = Program(self, user / "mailer").awaits("Welcome, ada@example.org")
             mailer.terminate()
             mailer.ends()
-        (user / "main_test.go").write_text(test.replace('"testing"', '"context"; "testing"; "time"') + steps + STEP_TEST)
+        test = test.replace('"testing"', '"context"; "testing"; "time"')
+        (user / "main_test.go").write_text(test + steps + STEP_TEST)
         self.sh("go test -vet=off", user)
         return page
 

@@ -38,7 +38,8 @@ class LibraryLanguages(ProcessTest):
 
         def result_of(caller, queue, instruction):
             stage.app = apps[caller]
-            return stage.ask("wait", stage.ask("add", "run", instruction, queue=queue)["id"], queue=queue)
+            stage.ask("add", "run", instruction, queue=queue, id=(id := stage.new_id()))
+            return stage.ask("wait", id, queue=queue)
         for one, other in PAIRS:
             with self.subTest(f"{one} adds and calls, and {other} runs"):
                 same(result_of(one, other, ["value", VALUE]), VALUE)
