@@ -36,10 +36,20 @@ export function produce(topic, records) {
 /** @param {string} program */
 const pathOf = (program) => execFileSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" }).trim();
 
+// The channel drives an unpatched Firefox, by WebDriver BiDi. Playwright sets a colour scheme for each new tab, with a
+// command that Firefox 153 lacks. No option turns that off, so this leaves the command out.
+async function launchFirefox() {
+  const browser = await firefox.launch({ channel: "moz-firefox", executablePath: pathOf("firefox-esr") });
+  const session = /** @type {any} */ (browser)._connection.toImpl(browser)._browserSession;
+  const send = session.send.bind(session);
+  session.send = async (/** @type {string} */ command, /** @type {object} */ parameters) =>
+    command === "emulation.setMediaFeaturesOverride" ? {} : send(command, parameters);
+  return browser;
+}
+
 export function launch() {
   const wanted = process.env.CONSOLE_BROWSER ?? "chromium";
-  // This channel drives an unpatched Firefox, by WebDriver BiDi.
-  if (wanted === "firefox") return firefox.launch({ channel: "moz-firefox", executablePath: pathOf("firefox-esr") });
+  if (wanted === "firefox") return launchFirefox();
   assert.equal(wanted, "chromium", "CONSOLE_BROWSER must be chromium or firefox");
   const executablePath = process.env.CHROMIUM ?? pathOf("chromium");
   return chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic"] });
@@ -162,9 +172,13 @@ export class Tab {
     return Buffer.concat(chunks);
   }
 
-  /** Saves a picture in the folder that SCREENSHOTS names, if it is set. @param {string} name */
+  /**
+   * Saves a picture in the folder that SCREENSHOTS names, if it is set. Hiding the caret would breach the content policy.
+   * @param {string} name
+   */
   async picture(name) {
-    if (process.env.SCREENSHOTS) await this.page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png` });
+    if (process.env.SCREENSHOTS)
+      await this.page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png`, caret: "initial" });
   }
 
   /** Fails if the steps do, or if the page has a fault meanwhile. @param {(tab: Tab) => Promise<void>} steps */

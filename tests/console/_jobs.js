@@ -7,6 +7,11 @@ import { POLL_MS, WAIT_MS, brokers, produce } from "./_browser.js";
 
 const LOOK_MS = 500;
 
+/** @param {string} what @param {() => Promise<unknown>} holds */
+export async function until(what, holds, msMax = WAIT_MS) {
+  for (const end = Date.now() + msMax; !(await holds()); await setTimeout(LOOK_MS)) assert.ok(Date.now() < end, what);
+}
+
 /** @param {string} path @param {object} [body] @param {string} [method] @returns {Promise<any>} */
 export async function call(path, body, method = body ? "POST" : "GET") {
   const headers = { "Content-Type": "application/json" };
@@ -48,10 +53,10 @@ export async function seeAdds(tab, queue, adds) {
   for (const [span, title] of Object.entries({ day: "Jobs per 15 minutes", week: "Jobs per hour" })) {
     await tab.go(`queues/${queue}?span=${span}`);
     const chart = tab.page.locator(".chart", { hasText: title });
-    for (const end = Date.now() + WAIT_MS; Date.now() < end && (await chartedAdds(chart)) !== adds;) {
+    await until(`the ${span} shows ${adds} adds`, async () => {
+      if ((await chartedAdds(chart)) === adds) return true;
       await tab.page.clock.fastForward(POLL_MS);
-      await setTimeout(LOOK_MS);
-    }
-    assert.equal(await chartedAdds(chart), adds);
+      return false;
+    });
   }
 }

@@ -2,19 +2,14 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { test } from "node:test";
-import { setTimeout } from "node:timers/promises";
 import { brokers, inTab, kontiki, launch } from "./_browser.js";
-import { addJobs, call, seeAdds } from "./_jobs.js";
+import { addJobs, call, seeAdds, until } from "./_jobs.js";
 
 const LAPSE_MS_MAX = 240_000;
-const LOOK_MS = 1000;
 
-/** @param {string} queue @param {(queue: import("#api").Queue) => unknown} holds */
-async function until(queue, holds) {
-  for (const end = Date.now() + LAPSE_MS_MAX; !holds(await call(`api/queues/${queue}`)); await setTimeout(LOOK_MS)) {
-    assert.ok(Date.now() < end, `${queue}: ${holds}`);
-  }
-}
+/** @param {string} name @param {(queue: import("#api").Queue) => unknown} holds */
+const untilQueue = (name, holds) =>
+  until(`${name}: ${holds}`, async () => holds(await call(`api/queues/${name}`)), LAPSE_MS_MAX);
 
 const browser = await launch();
 for (const queue of ["urgent", "bulk", "first", "second", "done", "left"]) {
@@ -27,12 +22,12 @@ await test("a busy worker stays at all its queues, and one that has left goes", 
   const words = ["queue", "work", "first,second", "--exec", "yes", "-b", brokers[0].kafka];
   const command = spawn(process.env.KONTIKI ?? "kontiki", words, { stdio: ["ignore", "pipe", "pipe"] });
   try {
-    await until("first", ({ locked }) => locked === 1);
+    await untilQueue("first", ({ locked }) => locked === 1);
     await call("queues/take?from=urgent,bulk&wait=20s&worker=busy", {});
     const { messages } = await call("queues/take?from=done,left&wait=20s&worker=leaving", {});
-    await until("left", ({ has_workers }) => has_workers);
+    await untilQueue("left", ({ has_workers }) => has_workers);
     await call("queues/done/done/accept", { receipts: [messages[0].receipt] });
-    await until("left", ({ has_workers }) => has_workers === false);
+    await untilQueue("left", ({ has_workers }) => has_workers === false);
     await inTab(browser, brokers[1].url, async (tab) => {
       await tab.go("");
       await tab.sees("The queue left has no workers.");

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { Tab, brokers, kontiki, launch, produce } from "./_browser.js";
-import { addDeadJobs, addJobs, call, seeAdds } from "./_jobs.js";
+import { addDeadJobs, addJobs, call, seeAdds, until } from "./_jobs.js";
 
 const HOUR_MS = 3_600_000;
 
@@ -17,6 +17,13 @@ const step = (/** @type {string} */ promise, /** @type {() => Promise<void>} */ 
 const region = (/** @type {string} */ name) => page.getByRole("region", { name, exact: true });
 const row = (/** @type {string} */ name) => tab.rows.filter({ has: page.getByRole("link", { name, exact: true }) });
 const buttons = (/** @type {string} */ name) => page.getByRole("button", { name, exact: true });
+
+/** @param {string} queue */
+async function deadInMetrics(queue) {
+  const pages = await Promise.all(brokers.map(async ({ url }) => (await fetch(`${url}metrics`)).text()));
+  const series = pages.join("\n").matchAll(/^kontiki_queue_dead_jobs\{(.*)\} (\d+)$/gm);
+  return [...series].reduce((sum, [, labels, jobs]) => sum + (labels.includes(`"${queue}"`) ? Number(jobs) : 0), 0);
+}
 
 await step("a worker that is busy with an earlier queue counts at the later one, under its name", async () => {
   for (const queue of ["urgent", "bulk", "lonely"]) {
@@ -57,12 +64,7 @@ await step("queues with one dead-letter topic show their own letters, and a dele
   for (const [queue, dead] of Object.entries({ mail: "3", gone: "1", sms: "4" })) {
     await tab.polls(row(queue).locator(".badge.bad").getByText(dead, { exact: true }));
   }
-  const metrics = await Promise.all(brokers.map(async ({ url }) => (await fetch(`${url}metrics`)).text()));
-  const series = metrics.join("\n").matchAll(/^kontiki_queue_dead_jobs\{.*"sms".*\} (\d+)$/gm);
-  assert.equal(
-    [...series].reduce((sum, [, jobs]) => sum + Number(jobs), 0),
-    4,
-  );
+  await until("the metrics count four letters", async () => (await deadInMetrics("sms")) === 4);
   await kontiki("queue delete gone --force --yes");
   await tab.go("dead-letters/dlq.mail");
   await tab.press("Redrive all");

@@ -26,7 +26,7 @@ const PAGES = [
   ["waiting/jobs-later", "second"],
   ["clients", "kontiki-http"],
   ["access", "--users"],
-  ["access/rules", "no effect"],
+  ["access/rules", "does not enforce rules"],
   ["connect", "bootstrap.servers"],
   ["connect/python-jobs", "kontiki.Worker"],
   ["connect/sqs", "takes any key"],

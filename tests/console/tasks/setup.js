@@ -8,16 +8,16 @@ export const FIRST_ORDER_MS = (Math.floor(Date.now() / MINUTE_MS) - ORDERS) * MI
 export const MARKUP = '<img src=x onerror="alert(1)"></td><script>alert(2)</script>';
 
 await kontiki("topic create orders -p 3 -r 3");
-await produce(
-  "orders",
-  Array.from({ length: ORDERS }, (_, id) => ({
-    partition: id % 3,
-    key: `customer-${id % 50}`,
-    timestamp_ms: FIRST_ORDER_MS + id * MINUTE_MS,
-    value: JSON.stringify({ id, status: id === 7 ? "refunded" : "paid" }),
-    headers: [{ name: "trace", value: `t-${id}` }],
-  })),
-);
+const orders = Array.from({ length: ORDERS }, (_, id) => ({
+  partition: id % 3,
+  key: `customer-${id % 50}`,
+  timestamp_ms: FIRST_ORDER_MS + id * MINUTE_MS,
+  value: JSON.stringify({ id, status: id === 7 ? "refunded" : "paid" }),
+  headers: [{ name: "trace", value: `t-${id}` }],
+}));
+// Retention takes only whole batches, so the old orders get their own.
+await produce("orders", orders.slice(0, 210));
+await produce("orders", orders.slice(210));
 export const browser = await launch();
 const shared = await Tab.open(browser, brokers[0].url);
 await shared.page.clock.install();

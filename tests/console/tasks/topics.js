@@ -119,7 +119,7 @@ await task("a setting changes after its effect is shown, and a topic is deleted"
   await tab.press("Change", row);
   await tab.fill({ Value: "1", Unit: "h" }, tab.dialog);
   await tab.press("Preview");
-  await tab.sees(/from 7 d to 1 h\. Retention can then delete 24\d messages/);
+  await tab.sees(/from 7 d to 1 h\. Retention can then delete 2[1-4]\d messages/);
 
   await tab.go("topics/hostile/settings");
   await tab.dialog.waitFor({ state: "detached" });

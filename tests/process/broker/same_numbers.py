@@ -119,7 +119,8 @@ class SameNumbers(CommandTest):
     def test_previews_count_what_a_change_can_delete(self):
         self.start("--log.retention.ms", "1d")
         self.do("topic create t -c retention.ms=-1")
-        self.send("t", *({"key": "k", "value": "v", "timestamp_ms": hours_ago(age)} for age in [50] * 6 + [2] * 4))
+        for ages in [50] * 6, [2] * 4:
+            self.send("t", *({"key": "k", "value": "v", "timestamp_ms": hours_ago(age)} for age in ages))
         self.expect_preview("t", {"retention.ms": None}, 6)
         self.expect_preview("t", {"retention.ms": "1h"}, 10)
         self.expect_preview("t", {"retention.bytes": "0"}, 10)
