@@ -83,7 +83,7 @@ class OpenApi(ConsoleTest):
         sources = "".join(file.read_text() for file in (ROOT / "src" / "gateway").rglob("*.cc"))
         documented = {re.sub(r"{\w+}", "{}", line) for line in OPERATIONS}
         starts = "api/|queues/|topics/{}/messages|topics/{}/publish"
-        routes = re.findall(rf'(?:"([A-Z]+)",\s*)?(?<!== )"(/(?:{starts})[^" ]*)(?<!/)"', sources)
+        routes = re.findall(rf'(?:"([A-Z]+)",\s*)?(?<!= )"(/(?:{starts})[^" ]*)(?<!/)"', sources)
         registry = "".join(file.read_text() for file in (ROOT / "src" / "gateway" / "schemas").glob("*.cc"))
         routes += re.findall(r'"([A-Z]+)",\s*"(/[^"]*)"', registry)
         routes += [(method, path) for method in re.findall(r'"([A-Z]+)", path,', registry)
