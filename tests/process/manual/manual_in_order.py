@@ -23,9 +23,10 @@ class ManualInOrder(PageTest):
 
     def follow_readme(self):
         self.open_shell(README)
-        program = shlex.quote(re.search(r"```python\n(.*?)```", README, re.S)[1])
+        job, pipeline = map(shlex.quote, re.findall(r"```python\n(.*?)```", README, re.S))
         self.assertIn("ada@example.org", self.succeeds(
-            f"mkfifo out; python3 -uc {program} >out & head -n 1 out; kill $!; wait $!"))
+            f"mkfifo out; python3 -uc {job} >out & head -n 1 out; kill $!; wait $!"))
+        self.assertEqual(self.succeeds(f"python3 -c {pipeline}")[-1], re.findall(r"^print.*  # (.*)", README, re.M)[-1])
         commands = re.search(r"```\nexport PATH=\S+\n(.*?)```", README, re.S)[1]
         self.assertEqual(self.succeeds(commands).count("drift"), 2)
 
