@@ -137,7 +137,7 @@ export async function once(what, newMark, add) {
   }
   const answer = await add(doubts.get(key)).catch((error) => {
     if (error.status === 0 || error.status >= 500) {
-      error.message += " It may have arrived. If you send it again within two minutes, it is added only once.";
+      error.message += " The request may have arrived. A repeat from this page within two minutes adds nothing twice.";
     }
     throw error;
   });

@@ -175,7 +175,7 @@ export function ask({ title, fields, action, destroys, preview, warning, change,
     const effect = !isShown() && (await (preview ?? warning)?.(values));
     if (effect) {
       replace(outcome, effect);
-      outcome.scrollIntoView({ block: "nearest" });
+      submit.scrollIntoView({ block: "nearest" });
       previewed = JSON.stringify(values);
       labelButton();
       return restAfter();

@@ -11,6 +11,7 @@ import { chromium, firefox } from "playwright-core";
 export const WAIT_MS = 30_000;
 export const POLL_MS = 5000; // of the console
 const LOOK_MS = 300;
+const DOUBLE_CLICK_MS = 300;
 
 /** @type {{url: string, kafka: string, pid: number}[]} */
 export const brokers = JSON.parse(process.env.BROKERS ?? "[]");
@@ -106,6 +107,24 @@ export class Tab {
   /** @param {string} name @param {Page | Locator} within */
   async press(name, within = this.page) {
     await within.getByRole("button", { name, exact: true }).click();
+  }
+
+  /**
+   * Clicks twice at one place. The clock of the page stands still, so a slow machine does not stretch the gap.
+   * @param {Locator} button @param {Locator} effect of the first click
+   */
+  async clickTwice(button, effect) {
+    const { clock, mouse } = this.page;
+    await button.hover();
+    await clock.pauseAt((await this.page.evaluate(() => Date.now())) + WAIT_MS);
+    await mouse.down();
+    await mouse.up();
+    await effect.first().waitFor();
+    await clock.runFor(DOUBLE_CLICK_MS);
+    await mouse.down();
+    await mouse.up();
+    await clock.resume();
+    await this.page.locator("body:not(.resting)").waitFor();
   }
 
   /** @param {string} name of a link */

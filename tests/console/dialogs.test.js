@@ -4,10 +4,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Tab, WAIT_MS, brokers, kontiki, launch, produce } from "./_browser.js";
 
-/** @import {Locator} from "playwright-core" */
-
-const DOUBLE_CLICK_MS = 300;
-
 /** @param {string} method @param {string} path @param {object} [body] */
 function request(method, path, body, login = "admin:secret", broker = brokers[1]) {
   const headers = { "Content-Type": "application/json", Authorization: `Basic ${btoa(login)}` };
@@ -48,23 +44,6 @@ const picture = (/** @type {string} */ name) =>
   process.env.SCREENSHOTS && page.screenshot({ path: `${process.env.SCREENSHOTS}/dialog-${name}.png` });
 const step = (/** @type {string} */ promise, /** @type {() => Promise<void>} */ steps) =>
   test(promise, () => tab.check(steps));
-
-/**
- * Clicks twice at one place. The clock of the page stands still, so a slow machine does not stretch the gap.
- * @param {Locator} button @param {Locator} effect of the first click
- */
-async function clickTwice(button, effect) {
-  await button.hover();
-  await page.clock.pauseAt((await page.evaluate(() => Date.now())) + 10_000);
-  await page.mouse.down();
-  await page.mouse.up();
-  await effect.first().waitFor();
-  await page.clock.runFor(DOUBLE_CLICK_MS);
-  await page.mouse.down();
-  await page.mouse.up();
-  await page.clock.resume();
-  await page.locator("body:not(.resting)").waitFor();
-}
 
 /** The next such change reaches the broker, and its answer is lost. @param {RegExp} url */
 async function loseAnswer(url) {
@@ -109,8 +88,8 @@ async function ofJobs() {
     await tab.go("queues/failing?state=waiting");
     const rows = region("Jobs").locator("tbody tr");
     await rows.nth(2).waitFor();
-    await clickTwice(rows.getByRole("button", { name: "Run now" }).first(), tab.count("Ready", "1"));
-    await clickTwice(page.getByRole("button", { name: "Pause" }), page.getByRole("button", { name: "Resume" }));
+    await tab.clickTwice(rows.getByRole("button", { name: "Run now" }).first(), tab.count("Ready", "1"));
+    await tab.clickTwice(page.getByRole("button", { name: "Pause" }), page.getByRole("button", { name: "Resume" }));
     const { ready, paused } = await countsOf("failing");
     assert.deepEqual({ ready, paused }, { ready: 1, paused: true });
   });
@@ -182,7 +161,7 @@ async function ofLostAnswers() {
     await tab.press("Add job");
     await tab.fill({ Value: "hello" }, dialog);
     await tab.press("Add", dialog);
-    await tab.sees("It may have arrived.", dialog);
+    await tab.sees("The request may have arrived.", dialog);
     await picture("lost");
     await tab.press("Close", dialog);
     for (const ready of [1, 2]) {
@@ -199,7 +178,7 @@ async function ofLostAnswers() {
     await tab.press("Send message");
     await tab.fill({ Value: "hello" }, dialog);
     await tab.press("Send", dialog);
-    await tab.sees("It may have arrived.", dialog);
+    await tab.sees("The request may have arrived.", dialog);
     await tab.confirm("Send");
     assert.equal(await kontiki("consume plain -e"), "hello\n");
 
@@ -207,7 +186,7 @@ async function ofLostAnswers() {
     await tab.go("schedules");
     await loseAnswer(/nightly\/run/);
     await tab.press("Run now");
-    await tab.sees("It may have arrived.");
+    await tab.sees("The request may have arrived.");
     await tab.press("Run now");
     await tab.sees("A job of the schedule nightly is added");
     assert.equal((await countsOf("once")).ready, 3);
@@ -297,6 +276,9 @@ async function ofGroups() {
     await work("orders", 5, "accept", billing);
     await tab.press("Rewind", dialog);
     await tab.sees("it would now read 15 messages again", dialog);
+    await tab.press("Preview", dialog);
+    await tab.confirm("Rewind");
+    await tab.polls(tab.figure("Messages behind", "330"));
   });
 
   await step("a retention of for ever gets no unit by itself", async () => {
@@ -318,7 +300,7 @@ async function ofGroups() {
     await tab.press("Delete topic");
     await tab.sees("It has 330 messages now.", dialog);
     await tab.sees(/These groups lose .*: orders.billing, report\./, dialog);
-    await tab.sees("unfinished messages of the group 'orders.billing': 315", dialog);
+    await tab.sees("unfinished messages of the group 'orders.billing': 330", dialog);
     await picture("delete-topic");
     await dialog.getByRole("checkbox").check();
     await tab.confirm("Delete", { "Type the name of the topic": "orders" });

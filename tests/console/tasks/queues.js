@@ -30,10 +30,9 @@ await task("a queue is created, and its jobs are counted and purged", async (tab
   await kontiki("queue purge mail");
 });
 
-await task("a queue is paused and resumed", async (tab) => {
+await task("a queue is paused by a double click, and resumed", async (tab) => {
   await tab.go("queues/mail");
-  await tab.press("Pause");
-  await tab.sees("The queue is paused.");
+  await tab.clickTwice(tab.page.getByRole("button", { name: "Pause" }), tab.page.getByText("The queue is paused."));
   assert.equal((await mail()).paused, true);
   await tab.press("Resume");
   await tab.page.getByRole("button", { name: "Pause" }).waitFor();

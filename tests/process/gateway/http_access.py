@@ -117,7 +117,7 @@ class Access(ProcessTest):
         rule = {"user": "alice", "host": "127.0.0.1", "resource": "topic", "is_prefix": False, "allow": True}
         admin.post("/api/rules", {**rule, "operation": "describe", "name": "seen"})
         admin.post("/api/rules", {**rule, "operation": "all", "name": "hers"})
-        self.assertEqual(admin.code("POST", "/api/rules", {**rule, "operation": "read", "name": "he*"}), 40001)
+        self.assertEqual(admin.code("POST", "/api/rules", {**rule, "operation": "read", "name": "h*e"}), 40001)
 
         for partition in range(3):
             admin.produce("seen", ["hidden"], partition=partition)
