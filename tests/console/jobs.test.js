@@ -248,6 +248,7 @@ try {
       "Rate of the queue: unit": "per minute",
       "Jobs of each key at once": "1",
       "Drop a repeated id within": "90",
+      "Drop a repeated id within: unit": "s",
       "Lock of a job": "3600",
     });
     await tab.sees("30 jobs per minute", tab.page.getByRole("region", { name: "Settings" }));
