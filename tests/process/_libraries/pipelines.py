@@ -257,6 +257,15 @@ def a_call_needs_its_queue(stage):
     has(stage.result(stage.run(["catch", ["call", "ocr", "missing", ["value", 1]]]))[0], status=404)
 
 
+def the_refusal_of_a_later_call_reaches_its_handler_too(stage):
+    queue = stage.declare(tries=1)
+    stage.serve(queue)
+    same(stage.result(stage.run(["call", "good", "keyed", ["value", 1]], queue=queue)), [1])
+    same(stage.result(stage.run(["call", "good", "keyed", ["value", 2]], queue=queue)), [2])
+    refused = ["call", "bad", "keyed", ["value", 3], {"key": "a", "priority": "high"}]
+    has(stage.result(stage.run(["catch", refused], queue=queue))[0], error="StepRefused")
+
+
 def no_descendant_outlives_a_root_that_is_cancelled_while_they_call(stage):
     queue = stage.declare()
     stage.serve(queue, concurrency=4)
@@ -280,6 +289,7 @@ EVERYWHERE = (
 )
 WITH_BROKERS = (
     a_crashed_or_expired_child_raises_in_its_parent, a_call_needs_its_queue,
+    the_refusal_of_a_later_call_reaches_its_handler_too,
     no_descendant_outlives_a_root_that_is_cancelled_while_they_call,
     a_call_that_fails_while_its_parent_runs_is_redriven_too, one_redrive_repeats_the_failed_calls_of_all_threads,
 )

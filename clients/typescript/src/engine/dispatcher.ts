@@ -56,7 +56,8 @@ export class Dispatcher {
         this.#admission = new Admission((suspect) => this.#judge(suspect));
         this.#renewer = new Renewer(routes, this.#reporter, this.#onRenewed.bind(this), this.#onLost.bind(this));
         this.#watchdog = new Watchdog(plan, this.#slots, loop, this.#reporter, post);
-        this.#settler = new Settler(routes, this.#reporter, (settled) => this.#onSettled(settled));
+        const onCallError = ({ delivery }: Lease) => post({ type: "callError", delivery });
+        this.#settler = new Settler(routes, this.#reporter, (settled) => this.#onSettled(settled), onCallError);
         this.#taker = new Taker({
             plan,
             routes,

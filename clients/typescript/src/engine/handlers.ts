@@ -8,6 +8,7 @@ import { Reject, rejects, Retry, Snooze, ungrouped, type Job } from "../job.js";
 import { encode } from "../json.js";
 import type { Queue } from "../queue.js";
 import { NOT_HOLDER, STEPS_LOST, type FailedStep } from "../steps/errors.js";
+import type { LateCalls } from "../steps/late-calls.js";
 import type { Link } from "../steps/link.js";
 import { LockLost, ResultLost, UnknownName } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
@@ -37,6 +38,8 @@ export interface Handler {
 export class Handlers {
     /** The next step that is not saved gives its job back. */
     isStopping = false;
+    /** Only a worker with a broker has it. */
+    lateCalls?: LateCalls;
     readonly #byName = new Map<string | null, Handler>();
     readonly #missing: Handler = { work: (job) => this.#refuse(job), tries: Infinity, timeoutMs: Infinity };
     readonly #hooks: Hook[];
@@ -60,7 +63,8 @@ export class Handlers {
 
     linkOf(job: Job): Link {
         const report = (error: KontikiError) => this.log.report(error, job);
-        return { ...this.queueOf(job.queue).route, hooks: this.allHooks, isStopping: () => this.isStopping, report };
+        const { allHooks: hooks, lateCalls } = this;
+        return { ...this.queueOf(job.queue).route, hooks, lateCalls, isStopping: () => this.isStopping, report };
     }
 
     add(name: string, handler: Handler): void {

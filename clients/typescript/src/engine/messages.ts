@@ -53,6 +53,7 @@ export type ToRunner =
     | { type: "isolating"; delivery: Delivery }
     | { type: "start"; jobs: [slot: number, delivery: Delivery][] }
     | { type: "completed"; deliveries: Delivery[] }
+    | { type: "callError"; delivery: Delivery }
     | { type: "late" }
     | { type: "abort"; slot: number; error: PackedError }
     | { type: "report"; error: PackedError; delivery?: Delivery }

@@ -125,8 +125,13 @@ export class Routes {
         const { kind, reason, wait, waits } = decisions[0].verdict;
         if (kind === "wait") {
             const { delivery, receipt } = decisions[0].lease;
-            const body = { receipt, action: "wait", for: waits };
-            return this.#post(`/queues/${this.transport.prefix}${delivery.queue}/steps`, body, timeoutMs);
+            const [path, call] = [`/queues/${this.transport.prefix}${delivery.queue}`, waits?.[0]?.call];
+            const body = {
+                receipt,
+                ...(call ?? { action: "wait" }),
+                for: waits?.map((one) => ({ ...one, call: undefined })),
+            };
+            return this.#post(`${path}/${call ? "call" : "steps"}`, body, timeoutMs);
         }
         const path = `${this.#pathOf(decisions[0].lease)}/${kind.replace("_", "-")}${wait ? `?wait=${wait}` : ""}`;
         return this.#post(

@@ -4,6 +4,7 @@ import { clearTimeout, nowMs, setImmediate, setTimeout } from "../clock.js";
 import type { KontikiError } from "../errors.js";
 import { isAwaited } from "../job-lookup.js";
 import type { Settings } from "../transport.js";
+import { LateCalls } from "../steps/late-calls.js";
 import { Aborted, HandlerTimeout } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import type { Handlers } from "./handlers.js";
@@ -98,7 +99,10 @@ export class Runner {
 
     #receive(message: Exclude<ToRunner, { type: "done" }>): void {
         switch (message.type) {
+            case "callError":
+                return this.handlers.lateCalls?.noteError(message.delivery);
             case "ready":
+                this.handlers.lateCalls = new LateCalls();
                 return this.log.started();
             case "start":
                 for (const [slot, delivery] of message.jobs) this.#prefetched.set(slot, delivery);

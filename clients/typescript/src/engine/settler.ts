@@ -6,7 +6,7 @@ import { batchesBy, type Batch } from "./batches.js";
 import type { Lease } from "./lease.js";
 import type { Reporter } from "./reporter.js";
 import type { Ask, Decision, Reply, Routes } from "./routes.js";
-import { ACCEPT, acceptWithoutResult, failure, GIVE_BACK, type Verdict } from "./verdict.js";
+import { ACCEPT, acceptWithoutResult, failure, GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
 const SLOW_MS = 50;
@@ -35,6 +35,7 @@ export class Settler {
         private readonly routes: Routes,
         private readonly reporter: Reporter,
         private readonly onSettled: (settled: Lease[]) => void,
+        private readonly onCallError: (lease: Lease) => void,
     ) {}
 
     /** Only the first verdict of a lease counts. */
@@ -83,7 +84,10 @@ export class Settler {
         for (const entry of entries) {
             const { lease, verdict, timeoutMs } = entry;
             const error = reply.refusalOf(lease);
-            if (error && verdict.kind === "wait" && isRefusal(error)) {
+            if (error && verdict.waits?.[0]?.call) {
+                this.onCallError(lease);
+                this.#failed.push({ ...entry, verdict: KEEP_PLACE });
+            } else if (error && verdict.kind === "wait" && isRefusal(error)) {
                 this.reporter.report(error, lease);
                 this.#failed.push({ ...entry, verdict: failure(error.message, { isLast: true }) });
             } else if (verdict.kind === "wait" && error?.code === NOT_HOLDER) {

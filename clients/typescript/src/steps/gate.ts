@@ -24,6 +24,11 @@ export class Gate {
         }
     }
 
+    /** The caller's own work is the only one that runs. */
+    get hasOnlyOne(): boolean {
+        return this.#running === 1;
+    }
+
     async whenIdle(): Promise<void> {
         while (this.#running > 0) await (this.#idle ??= Promise.withResolvers()).promise;
     }

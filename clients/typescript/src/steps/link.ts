@@ -2,6 +2,7 @@
 import { Unavailable } from "../errors.js";
 import type { Hook } from "../hooks.js";
 import type { Caller } from "../transport.js";
+import type { LateCalls } from "./late-calls.js";
 
 /** The work of a step is done, so its save gets this time also after an abort. */
 const AFTER_ABORT_MS = 1500;
@@ -11,6 +12,8 @@ export interface Link {
     caller: Caller;
     topic: string;
     hooks: readonly Hook[];
+    /** Without it, each call is sent from within its handler. */
+    lateCalls?: LateCalls;
     isStopping: () => boolean;
     report: (error: Unavailable) => void;
 }

@@ -36,6 +36,10 @@ export class SavedSteps {
         return this.#byKey.values().some(isUnreached);
     }
 
+    has(step: Named): boolean {
+        return this.#byKey.has(keyOf(step));
+    }
+
     setCursor(value: string): void {
         this.#byKey.set(keyOf(CURSOR), { ...CURSOR, state: "done", value, at_ms: 0, rank: -1 });
     }

@@ -1,5 +1,4 @@
 // The steps of one delivery of a job.
-import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
 
 import { KontikiError, WaitTimeout } from "../errors.js";
@@ -8,28 +7,16 @@ import type { Job } from "../job.js";
 import { Aborted, LockLost } from "../worker-errors.js";
 import { Burst } from "./burst.js";
 import { CaughtErrors } from "./caught.js";
-import { checkChildren, digestOf, resultsOf, sendChildren } from "./children.js";
+import { checkChildren, digestOf, resultsOf, sendChildren, type CheckedChild } from "./children.js";
 import { failedStepsOf, inStepTerms, refusal, StepRefused, Suspended, withCauses, type FailedStep } from "./errors.js";
 import { Gate } from "./gate.js";
 import { send, type Link } from "./link.js";
+import { inside, suspension, type Run } from "./run.js";
 import { SavedSteps, type Ranked } from "./saved.js";
 import { nextTurn, Turns } from "./turns.js";
 import type { Child, SavedStep, Timeout, Wait } from "./types.js";
 import { checkName, textOf, timeOf, timeoutOf, valueOf } from "./values.js";
 import { Watched } from "./watched.js";
-
-const WAITS = "The job waits, and its handler runs again afterwards. Let this error pass.";
-const STOPS = "The worker stops, and another one continues the job. Let this error pass.";
-
-/** The function of a step. */
-interface Run {
-    steps: Steps;
-    name: string;
-    hasEnded: boolean;
-    isInterrupted: boolean;
-}
-
-const inside = new AsyncLocalStorage<Run>();
 
 /** Gives the promise that the handler has got for a step. */
 type Outcome = () => Watched<unknown>;
@@ -138,7 +125,9 @@ export class Steps {
             const request = async (entries: object[]) => {
                 if (this.#caught.hasUnsaved) await this.#saveCaught();
                 const body = { name, timeout, digest, children: entries };
+                if (await this.#mayGoLate(name, children, outcome)) throw this.#unwindFor(name, body, outcome);
                 const { step } = await this.#send<{ step: SavedStep }>("call", body);
+                this.link.lateCalls?.noteSuccess(children);
                 if (step.state === "waiting") this.#openCalls.push({ kind: "call", name });
                 if (step.state === "failed") this.#burst.noteFailedCall(name);
                 return step;
@@ -241,6 +230,21 @@ export class Steps {
         }
     }
 
+    /** The call must be new, and all that the handler does. A hook must surround the real request. */
+    async #mayGoLate(name: string, children: CheckedChild[], outcome: Outcome): Promise<boolean> {
+        const { hooks, lateCalls } = this.link;
+        if (!lateCalls?.allows(this.job, children) || hooks.some((hook) => hook.aroundAdd)) return false;
+        await nextTurn();
+        const isAlone = this.#gate.hasOnlyOne && this.#waits.size === 0 && !this.#isOver && !this.#isStopped;
+        return isAlone && outcome().isAwaited && !this.#saved.has({ kind: "call", name });
+    }
+
+    #unwindFor(name: string, call: object, outcome: Outcome): Suspended {
+        this.#waits.set({ kind: "call", name, call }, outcome);
+        this.#isUnwinding = true;
+        return this.#suspension();
+    }
+
     #wait(wait: Wait, outcome: Outcome): Promise<never> {
         this.#waits.set(wait, outcome);
         return this.#unwind(() => outcome().isAwaited && !this.#isOver);
@@ -259,7 +263,7 @@ export class Steps {
     }
 
     #suspension(): Suspended {
-        return new Suspended(this.#isStopped ? STOPS : WAITS);
+        return suspension(this.#isStopped);
     }
 
     /**

@@ -161,4 +161,6 @@ export interface Wait {
     kind: "sleep" | "signal" | "call";
     name: string;
     time?: string;
+    /** The verdict makes this call first. These are the fields of its request. */
+    call?: object;
 }
