@@ -56,6 +56,8 @@ class Children(HttpStepsTest):
         self.assertIn("jobs --partition 0 --offset 0 (child 9999", self.do("queue job show parts 9999"))
         self.assertIn("--skip 2 shows the next ones of 10000",
                       self.do("queue job children jobs parent --step all -n 2"))
+        self.assertIn("has no call 'al'. Its calls are 'all'.",
+                      self.http.ask("GET", "/api/queues/jobs/job/children?id=parent&step=al")[1]["message"])
         for _ in range(9):
             self.answer(self.take("parts", 1000))
         wait_until("the ends are reported", lambda: self.show("parent")["steps"][0]["accepted"] == 9000, HANG_SECONDS)

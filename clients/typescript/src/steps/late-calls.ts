@@ -31,7 +31,8 @@ export class LateCalls {
 
     noteError(job: Place): void {
         this.#proven.clear();
-        if (this.#refused.add(keyOf(job)).size > REFUSED_MAX)
+        if (this.#refused.add(keyOf(job)).size > REFUSED_MAX) {
             this.#refused.delete(this.#refused.values().next().value!);
+        }
     }
 }

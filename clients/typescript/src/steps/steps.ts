@@ -233,7 +233,7 @@ export class Steps {
     /** The call must be new, and all that the handler does. A hook must surround the real request. */
     async #mayGoLate(name: string, children: CheckedChild[], outcome: Outcome): Promise<boolean> {
         const { hooks, lateCalls } = this.link;
-        if (!lateCalls?.allows(this.job, children) || hooks.some((hook) => hook.aroundAdd)) return false;
+        if (!lateCalls?.allows(this.job, children) || hooks.some((hook) => hook.aroundAdd !== undefined)) return false;
         await nextTurn();
         const isAlone = this.#gate.hasOnlyOne && this.#waits.size === 0 && !this.#isOver && !this.#isStopped;
         return isAlone && outcome().isAwaited && !this.#saved.has({ kind: "call", name });
