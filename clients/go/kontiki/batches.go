@@ -114,6 +114,9 @@ func readResults[Result any](ctx context.Context, q *Queue, name string) ([]Memb
 // Results gives a follower the results of the batch that it follows, as [Queue.BatchResults] does. Another job has none.
 // It fails while a member is unfinished, as after a redrive. For [WhenAccepted] it also fails if a member has failed.
 func (d *Delivery) Results[Result any](ctx context.Context) ([]MemberResult[Result], error) {
+	if d.held().worker == nil {
+		return nil, errNoWorker
+	}
 	if d.After == "" || d.lease.flowRole == headerAfterEmptyStep {
 		return nil, nil
 	}

@@ -32,7 +32,7 @@ func (d *Delivery) CallMany[Result any](
 		return nil, stepRefusal(codeStepTooLarge, "The call %.100q has more than %d children. Let each child call a part.",
 			step, childrenMax)
 	}
-	c := &call{lease: d.lease, step: step}
+	c := &call{lease: d.held(), step: step}
 	for _, child := range children {
 		c.queues, c.children = append(c.queues, child.queue), append(c.children, newDraft(child.name, child.data, child.options))
 	}

@@ -94,12 +94,15 @@ func TestValuesArriveUnchanged(t *testing.T) {
 func TestAnAddWhoseContextEndsFailsNoOther(t *testing.T) {
 	s := newScene(t)
 	task := s.task[string, any]("job")
-	arrived, release := make(chan struct{}, 99), make(chan struct{})
+	arrived, release := make(chan struct{}, 1), make(chan struct{})
 	var onRequest atomic.Pointer[context.CancelFunc]
 	s.throughProxy(nil, func(w http.ResponseWriter, r *http.Request, passOn http.Handler) {
 		answer := httptest.NewRecorder()
-		passOn.ServeHTTP(answer, r)
-		arrived <- struct{}{}
+		passOn.ServeHTTP(answer, r.WithContext(s.ctx)) // also if the client gives this attempt up
+		select {
+		case arrived <- struct{}{}:
+		default:
+		}
 		<-release
 		if cancel := onRequest.Load(); cancel != nil {
 			(*cancel)()

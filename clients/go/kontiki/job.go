@@ -57,11 +57,19 @@ type Delivery struct {
 	lease *lease
 }
 
+// held also serves a job that a test has made by hand. Its progress goes nowhere, and its steps are refused.
+func (d *Delivery) held() *lease {
+	if d == nil || d.lease == nil {
+		return new(lease)
+	}
+	return d.lease
+}
+
 // Progress shows a value of up to 1 KiB until this try ends. It returns at once, and only the newest value is sent.
 func (d *Delivery) Progress(value any) error {
 	text, err := encodeWithin("The progress", value, progressBytesMax)
-	if err == nil && d.lease != nil {
-		d.lease.progress.Store(new(string(text)))
+	if err == nil {
+		d.held().progress.Store(new(string(text)))
 	}
 	return err.orNil()
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+var errNoWorker = newError("No worker has taken this job. Let the test run one, with a broker of kontikitest.")
+
 var errSuspended = errorOfKind(ErrSuspended,
 	"The job waits, or its worker stops. The handler runs again afterwards. Return this error.")
 

@@ -205,6 +205,8 @@ func isCalledByStep() bool {
 
 func (l *lease) checkOpen(ctx context.Context, at scope) error {
 	switch s := &l.steps; {
+	case l.worker == nil:
+		return errNoWorker
 	case !l.keepsSteps:
 		return newError("This job cannot have steps. They need a queue, not a subscription, " +
 			"and brokers that have all finished their upgrade to 0.8.")

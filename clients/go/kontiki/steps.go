@@ -19,7 +19,7 @@ const stepWaitMax = 366 * 24 * time.Hour
 //
 // Like the other calls for steps, it can fail with [ErrStepRefused], [ErrLockLost] and [ErrSuspended]. Return those.
 func (d *Delivery) Step[T any](ctx context.Context, name string, work func(context.Context) (T, error)) (T, error) {
-	value, err := d.lease.step(ctx, name, work != nil, func(ctx context.Context) (any, error) { return work(ctx) })
+	value, err := d.held().step(ctx, name, work != nil, func(ctx context.Context) (any, error) { return work(ctx) })
 	return decodeSaved[T]("The value of the step", name, value, err)
 }
 
@@ -128,14 +128,14 @@ func encodeForStep(subject string, value any) ([]byte, *Error) {
 // Sleep lets the job wait without a worker, for 366 days at most. It gives [ErrSuspended] until the time is over.
 // The first delivery that sleeps fixes the end. For a point in time, use [time.Until].
 func (d *Delivery) Sleep(ctx context.Context, name string, wait time.Duration) error {
-	_, err := d.lease.wait(ctx, stepName{"sleep", name}, &settings{within: &wait})
+	_, err := d.held().wait(ctx, stepName{"sleep", name}, &settings{within: &wait})
 	return err
 }
 
 // WaitFor gives the value of [Queue.Signal], also of an early one. Until then it gives [ErrSuspended], and the job
 // waits without a worker. After the limit of [Within] it gives a [*WaitTimeoutError].
 func (d *Delivery) WaitFor[T any](ctx context.Context, name string, options ...WaitOption) (T, error) {
-	value, err := d.lease.wait(ctx, stepName{"signal", name}, settingsOf(options))
+	value, err := d.held().wait(ctx, stepName{"signal", name}, settingsOf(options))
 	return decodeSaved[T]("The signal", name, value, err)
 }
 
@@ -172,14 +172,14 @@ func (s *settings) limitOf(step string) (string, *Error) {
 
 // Cursor gives the last value of [Delivery.SaveCursor], also from an earlier delivery. At first it gives the zero value.
 func (d *Delivery) Cursor[T any]() (T, error) {
-	s := &d.lease.steps
+	s := &d.held().steps
 	var value Value
 	s.mutex.Lock()
 	if saved := s.saved[stepName{Kind: "cursor"}.key()]; saved != nil {
 		value = saved.Value
 	}
 	s.mutex.Unlock()
-	return decodeSaved[T]("The cursor of the job", d.ID, value, nil)
+	return decodeSaved[T]("The value of", "Cursor", value, nil)
 }
 
 // SaveCursor replaces the cursor, so that a loop can continue there. The function of a step may call it too.
@@ -189,7 +189,8 @@ func (d *Delivery) SaveCursor(ctx context.Context, value any) error {
 	if refusal != nil {
 		return refusal
 	}
-	l, s := d.lease, &d.lease.steps
+	l := d.held()
+	s := &l.steps
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	at := s.scopeOf(ctx)
@@ -213,7 +214,8 @@ func (d *Delivery) SaveCursor(ctx context.Context, value any) error {
 // It gives their joined errors, in which a panic is a [*PanicError]. Otherwise it gives [ErrSuspended] while one of
 // them waits. A failed call or wait is held back until the calls beside it have ended, so no healthy child is cancelled.
 func (d *Delivery) Together(ctx context.Context, functions ...func(context.Context) error) error {
-	l, s := d.lease, &d.lease.steps
+	l := d.held()
+	s := &l.steps
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	at := s.scopeOf(ctx)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -103,6 +104,13 @@ func TestAWaitInsideAStepIsRefusedAlsoWithTheHandlersContext(t *testing.T) {
 	})
 	s.start(worker)
 	s.contains(s.inState(s.must(task.Add(s.ctx, client, nil)), "dead").LastError, "cannot be nested")
+}
+
+func TestAJobThatATestHasMadeRefusesItsSteps(t *testing.T) {
+	job := &kontiki.Job[int]{Data: 1}
+	if err := job.Sleep(t.Context(), "nap", 0); !strings.Contains(fmt.Sprint(err), "kontikitest") || job.Progress(1) != nil {
+		t.Error(err)
+	}
 }
 
 func TestAPanicBesideAWaitFailsTheTry(t *testing.T) {

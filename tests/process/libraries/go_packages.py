@@ -40,7 +40,7 @@ class GoPackages(ProcessTest):
             shutil.copy(ROOT / name, self.source / name)
         closed = f"http://127.0.0.1:{free_ports(1)[0]}"
         self.environment = os.environ | {
-            "GIT_CONFIG_GLOBAL": f"{self.folder}/gitconfig", "GIT_ALLOW_PROTOCOL": "file", "GOPROXY": "off",
+            "GIT_CONFIG_GLOBAL": f"{self.folder}/gitconfig", "GIT_ALLOW_PROTOCOL": "file:https", "GOPROXY": "off",
             "HTTPS_PROXY": closed, "HTTP_PROXY": closed, "GOMODCACHE": f"{self.folder}/modules",
             "GOFLAGS": "-modcacherw -buildvcs=false", "KONTIKI": os.path.abspath(KONTIKI)}
         self.sh("git init -qb main; git config user.name test; git config user.email test@example.org", self.source)
