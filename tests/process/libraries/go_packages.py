@@ -76,7 +76,7 @@ class GoPackages(ProcessTest):
         self.assertEqual(len(list(Path(self.folder, "modules").glob(f"{old}@*/LICENSE"))), 1)
         self.sh("! make go-module MODULE=acme.invalid/queue", self.source)
         self.sh(f"make go-module MODULE={NEW_MODULE}", self.source)
-        self.sh(f"! git grep {old.split('/')[0]}", self.source)
+        self.sh(f"! git grep -F {old}", self.source)
         self.assertIn(NEW_MODULE, self.install_in_both_ways("new"))
 
 
