@@ -1,9 +1,8 @@
 #include "model/member_id.h"
 
-#include <fmt/format.h>
-
+#include <algorithm>
+#include <array>
 #include <charconv>
-#include <iterator>
 
 namespace kontiki {
 namespace {
@@ -13,9 +12,19 @@ static_assert(kHttpIdPrefix.size() == kTetherIdPrefix.size());
 constexpr char kSpareTryLetter = 's';   // behind the prefix
 constexpr char kNoResultsLetter = 'n';  // before the group's mark
 constexpr std::size_t kGroupMarkDigits = 6;
+constexpr std::size_t kTopicMarkDigits = 12;
+constexpr std::size_t kUsualMemberBytes = 64;
 // It stands behind a tether's id, before a worker's name, and before the letter for each sign in that name.
 constexpr char kIdSeparator = '~';
 constexpr std::string_view kNameSigns = "._:@", kLettersOfSigns = "duca";
+
+// Each receipt is encoded twice, and fmt would take several times as long for this.
+void append_mark(std::string& member, std::int64_t mark, std::size_t digits_min) {
+  std::array<char, 20> digits{};
+  const char* const end = std::to_chars(digits.data(), digits.data() + digits.size(), mark, 16).ptr;
+  const auto count = static_cast<std::size_t>(end - digits.data());
+  member.append(digits_min - std::min(count, digits_min), '0').append(digits.data(), count);
+}
 
 void append_name(std::string& member, std::string_view name) {
   if (!name.empty()) member += kIdSeparator;
@@ -57,11 +66,14 @@ std::string plain_member_id(std::string_view digits, const Taker& taker) {
 std::string encode_member_id(std::string_view digits, const TakeFields& fields) {
   const Taker& taker = fields.taker;
   std::string member = plain_member_id({}, taker);
+  member.reserve(kUsualMemberBytes);
   if (taker.has_spare_try) member += kSpareTryLetter;
   member += digits;
   if (taker.expects_no_results) member += kNoResultsLetter;
-  if (fields.marks)
-    fmt::format_to(std::back_inserter(member), "{:06x}-{:012x}", fields.marks->group, fields.marks->topic);
+  if (fields.marks) {
+    append_mark(member, fields.marks->group, kGroupMarkDigits);
+    append_mark(member.append(1, '-'), fields.marks->topic, kTopicMarkDigits);
+  }
   if (taker.kind == Taker::Kind::kHttp) append_name(member, taker.name);
   return member;
 }

@@ -27,28 +27,6 @@ bool is_member_of_take(std::string_view member) {
          member.size() <= kafka::TakeJobsRequest::kMemberBytesMax && std::ranges::all_of(member, is_allowed);
 }
 
-// The receipts of a take follow each other, and have the same stated fields. So each thread keeps the last ones in both forms.
-struct StatedFields {
-  TakeFields fields;
-  std::string text;
-};
-
-std::optional<StatedFields>& last_stated_fields() {
-  thread_local std::optional<StatedFields> last;
-  return last;
-}
-
-const std::string& text_of_stated(const TakeFields& fields) {
-  std::optional<StatedFields>& last = last_stated_fields();
-  if (!last || last->fields != fields) last = StatedFields{fields, encode_member_id({}, fields)};
-  return last->text;
-}
-
-std::optional<TakeFields> stated_fields_in(std::string_view text) {
-  if (const auto& last = last_stated_fields(); last && last->text == text) return last->fields;
-  return is_member_of_take(text) ? std::optional(decode_member_id(text)) : std::nullopt;
-}
-
 }  // namespace
 
 std::optional<QueueMarks> Receipt::marks() const {
@@ -76,7 +54,7 @@ void Receipt::append_to(std::string& text) const {
   add(partition);
   add(offset);
   add(deliveries);
-  if (stated_fields) text.append(1, '.').append(text_of_stated(*stated_fields));
+  if (stated_fields) text.append(1, '.').append(encode_member_id({}, *stated_fields));
 }
 
 std::string Receipt::text() const {
@@ -95,7 +73,7 @@ std::optional<Receipt> Receipt::parse(std::string_view text) {
   const char* at = std::from_chars(text.data() + dot + 1, end, receipt.partition).ptr;
   if (at < end) at = std::from_chars(at + 1, end, receipt.offset).ptr;
   if (at < end) at = std::from_chars(at + 1, end, receipt.deliveries).ptr;
-  if (at < end) receipt.stated_fields = stated_fields_in({at + 1, end});
+  if (at < end && is_member_of_take({at + 1, end})) receipt.stated_fields = decode_member_id({at + 1, end});
   return receipt.deliveries > 0 && receipt.offset >= 0 && receipt.text() == text
              ? std::optional(std::move(receipt))
              : std::nullopt;
