@@ -258,10 +258,12 @@ def a_call_needs_its_queue(stage):
 
 
 def the_refusal_of_a_later_call_reaches_its_handler_too(stage):
-    queue = stage.declare(tries=1)
-    stage.serve(queue)
+    queue, proxy = stage.declare(tries=1), stage.proxy()
+    stage.serve(queue, urls=[proxy.url])
     same(stage.result(stage.run(["call", "good", "keyed", ["value", 1]], queue=queue)), [1])
     same(stage.result(stage.run(["call", "good", "keyed", ["value", 2]], queue=queue)), [2])
+    # TypeScript has sent the second call with its verdict, so only the first had a request for its wait.
+    assert "typescript" not in stage.prefix or len(proxy.seen("/steps")) == 1, proxy.seen("/steps")
     refused = ["call", "bad", "keyed", ["value", 3], {"key": "a", "priority": "high"}]
     has(stage.result(stage.run(["catch", refused], queue=queue))[0], error="StepRefused")
 
