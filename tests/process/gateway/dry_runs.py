@@ -101,7 +101,8 @@ class DryRuns(HttpStepsTest):
         for line, fill, question, state in (
                 ("dlq drop dlq.jobs", bury, "drop 2 dead letters of topic dlq.jobs?", "dead"),
                 ("queue purge jobs", lambda: self.jobs(2), "delete 2 jobs of queue jobs?", "ready"),
-                ("queue job cancel-all jobs --why delay", lambda: self.jobs(2, delay="1h"), "cancel 2 jobs", "waiting")):
+                ("queue job cancel-all jobs --why delay", lambda: self.jobs(2, delay="1h"), "cancel 2 jobs",
+                 "waiting")):
             fill()
             ours, theirs = pty.openpty()
             self.addCleanup(os.close, ours)
