@@ -24,7 +24,7 @@ struct CallContents {
     kPlain = 0,
     // The values may be random, or they may name other members. The other fields must tell the children apart.
     kMayBeRandom = 1,
-    // The values are the present time, or the ids of the jobs. They say nothing about the members.
+    // The values are the present time, or headers. They say nothing about the members.
     kIncidental = 2,
   };
   struct Field {

@@ -58,7 +58,7 @@ func valueOf(name string, data any) ([]byte, *Error) {
 	return append(append(value, text...), '}'), nil
 }
 
-// pack makes an entry of an add, or with a queue the entry of a child. A call stores each child once without a token.
+// pack makes an entry of an add, or with a queue the entry of a child.
 func (d *draft) pack(childQueue string) (packedJob, *Error) {
 	if d.id != "" && d.uniqueID != "" {
 		d.refuse("Give either ID or UniqueID.")
@@ -76,11 +76,7 @@ func (d *draft) pack(childQueue string) (packedJob, *Error) {
 	}
 	id := cmp.Or(d.uniqueID, d.id, token)
 	text := appendQuoted(append(make([]byte, 0, len(d.value)*9/8+128), `{"value":`...), d.value)
-	if childQueue == "" {
-		text = appendField(text, "token", token)
-	} else {
-		text = appendField(text, "queue", childQueue)
-	}
+	text = appendField(appendField(text, "token", token), "queue", childQueue)
 	if d.uniqueID == "" {
 		text = appendField(text, "id", id)
 	}

@@ -13,14 +13,16 @@ PLAIN, MAY_BE_RANDOM, INCIDENTAL = range(3)
 PRESENT_SECONDS = 2 * 86_400
 RANDOM_NUMBER_MIN = 10**9
 RANDOM_TEXT_MIN = 8
+MEMBERS_MAX = 32
 
 Contents = dict[str, tuple[str, int]]
 
 
 def contents_of(job: dict[str, Any]) -> Contents:
     """Gives the value and the kind of each field, by its path."""
-    fields = dict(_fields("", {"value": json.loads(job["value"]), "key": job.get("key")}))
-    incidental = {"id": job["id"], **{f"headers {name}": value for name, value in job.get("headers", {}).items()}}
+    given_id = {} if job["id"] == job["token"] else {"id": job["id"]}
+    fields = dict(_fields("", {"value": json.loads(job["value"]), "key": job.get("key"), **given_id}))
+    incidental = {f"headers {name}": value for name, value in job.get("headers", {}).items()}
     return fields | {"queue": (job["queue"], PLAIN)} | {path: (value, INCIDENTAL) for path, value in incidental.items()}
 
 
@@ -69,12 +71,13 @@ def _values(child: Contents, paths: list[str]) -> tuple[object, ...]:
     return tuple(map(child.get, paths))
 
 
-def _fields(path: str, value: Any) -> Iterator[tuple[str, tuple[str, int]]]:
-    if value and isinstance(value, (dict, list)) and len(value) <= 32:
+def _fields(path: str, value: Any, least: int = PLAIN) -> Iterator[tuple[str, tuple[str, int]]]:
+    if value and isinstance(value, (dict, list)):
+        least = MAY_BE_RANDOM if len(value) > MEMBERS_MAX else least
         for name, member in value.items() if isinstance(value, dict) else enumerate(value):
-            yield from _fields(f"{path} {name!r}", member)
+            yield from _fields(f"{path} {name!r}", member, least)
     else:
-        yield path, (json.dumps(value, sort_keys=True), _kind_of(value))
+        yield path, (json.dumps(value), max(least, _kind_of(value)))
 
 
 def _kind_of(value: object) -> int:

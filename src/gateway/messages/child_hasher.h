@@ -8,6 +8,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -30,17 +31,24 @@ class ChildHasher {
     Path then(Bytes name) const;
     friend auto operator<=>(const Path&, const Path&) = default;
   };
+  // Only values of one form share a field, so a new time cannot hide a page's number. Unlike the kind of a value, its
+  // form does not change as time passes.
+  enum class Form : std::uint8_t { kSmall, kLikeTime, kOther };
   // This is the value of one field in one child.
   struct Leaf {
     Path path;
     std::uint64_t hash = 0;
-    std::uint32_t child = 0;
     CallContents::Kind kind = CallContents::Kind::kPlain;
+    Form form = Form::kSmall;
+    std::uint32_t child = 0;
   };
 
-  void add_json(Path path, const json::value& value);
-  void add_text(Path path, std::string_view text);
-  void add_leaf(Path path, std::uint64_t hash, CallContents::Kind kind);
+  Leaf leaf_of_text(Path path, std::string_view text) const;
+  // The value has no members.
+  Leaf leaf_of_json(Path path, const json::value& value) const;
+  // `whole` is the path of the large part of the data that the value belongs to, if any.
+  void add_json(Path path, const json::value& value, std::optional<Path> whole = std::nullopt);
+  void add_leaf(Leaf leaf, std::optional<Path> whole = std::nullopt);
   bool is_present_time(double number) const;
   bool is_present_time(std::string_view text) const;
 

@@ -139,6 +139,15 @@ def a_replayed_call_gets_its_results_in_its_own_order(stage):
     same(stage.result(replayed(stage, ["stamped", "parts", [1, 2, 3]], ["stamped", "parts", [3, 1, 2]]))[0], [3, 1, 2])
 
 
+def only_the_ids_that_a_handler_has_given_identify_its_children(stage):
+    def call(*children):
+        return ["call_many", "parts", [child(["value", value], **({"id": id} if id else {})) for value, id in children]]
+    ids = [stage.new_id() for _ in range(5)]
+    job = replayed(stage, call((1, ids[0]), (2, None), (2, None)), call((2, None), (1, ids[0]), (2, None)))
+    same(stage.result(job)[0], [2, 1, 2])
+    stage.dies(replayed(stage, call((7, ids[1]), (7, ids[2])), call((7, ids[3]), (7, ids[4]))), "The call 'parts'")
+
+
 def a_redriven_call_in_another_order_repeats_only_its_failed_child(stage):
     children = [child(step("a", 1)), child(flaky("b", 2, "reject"), "main"), child(step("c", 3))]
     rotated = children[1:] + children[:1]
@@ -284,6 +293,7 @@ EVERYWHERE = (
     a_call_wakes_its_parent_once_with_the_results_in_order, calls_run_at_once, a_wrong_call_stores_no_child,
     a_replayed_call_must_have_the_same_children, each_end_of_a_child_raises_in_its_parent,
     a_replayed_call_gets_its_results_in_its_own_order, a_redriven_call_in_another_order_repeats_only_its_failed_child,
+    only_the_ids_that_a_handler_has_given_identify_its_children,
     results_beyond_a_mebibyte_fail_the_call, a_hook_runs_at_each_failure_and_in_a_step_only_once,
     one_redrive_repeats_the_calls_that_have_failed_together, a_failed_call_lets_the_calls_beside_it_end,
     a_handled_failure_is_not_repeated, a_pipeline_has_one_letter_and_its_redrive_runs_only_the_failed,

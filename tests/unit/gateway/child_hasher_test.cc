@@ -16,20 +16,22 @@ using ChildValues = std::vector<std::string>;
 // This is 2027-01-10T00:00:00Z.
 constexpr std::int64_t kHashedAtMs = 1'799'539'200'000;
 
-// Each delivery draws other ids for its children.
-CallContents contents_in_delivery(const ChildValues& values, int delivery) {
+// Each delivery draws other ids for the children that have none in `ids`.
+CallContents contents_in_delivery(const ChildValues& values, int delivery, const ChildValues& ids = {}) {
   ChildHasher hasher(kHashedAtMs);
   for (std::size_t i = 0; i < values.size(); ++i) {
-    const std::string id = fmt::format("{}-{}", delivery, i);
-    hasher.add("q", {.value = values[i], .id = id});
+    const std::string token = fmt::format("{}-{}", delivery, i);
+    hasher.add("q", {.value = values[i], .id = i < ids.size() ? ids[i] : token, .token = token});
   }
   const Slice bytes = encode_call_contents(hasher.finish());
   EXPECT_LE(bytes.size(), kCallContentsBytesMax);
   return decode_call_contents(bytes.bytes()).value();
 }
 
-std::string replayed_as(const ChildValues& first, const ChildValues& second) {
-  const auto indexes = match_children(contents_in_delivery(first, 1), contents_in_delivery(second, 2));
+std::string replayed_as(const ChildValues& first, const ChildValues& second,
+                        const ChildValues& first_ids = {}, const ChildValues& second_ids = {}) {
+  const auto indexes =
+      match_children(contents_in_delivery(first, 1, first_ids), contents_in_delivery(second, 2, second_ids));
   if (indexes) return fmt::format("{}", fmt::join(*indexes, " "));
   return indexes.error() == CallMismatch::kAmbiguous ? "ambiguous" : "other";
 }
@@ -62,6 +64,45 @@ TEST(ChildHasher, NewTimesAndRandomIdsDoNotCount) {
   EXPECT_EQ(replayed_as({R"({"a":1})", R"({"b":1,"at":1799539200000})"},
                         {R"({"b":1,"at":1799539200007})", R"({"a":1})"}),
             "1 0");
+}
+
+TEST(ChildHasher, OnlyTheIdsThatTheHandlerHasGivenCount) {
+  EXPECT_EQ(replayed_as({"[1,1799539200]", "[2,1799539200]"}, {"[1,1799539207]", "[2,1799539207]"},
+                        {"ocr-17"}, {"ocr-17"}),
+            "0 1");
+  const ChildValues equal = {"7", "7"}, invoices = {"invoice-1", "invoice-2"};
+  EXPECT_EQ(replayed_as(equal, equal, invoices, {"invoice-2", "invoice-1"}), "1 0");
+  EXPECT_EQ(replayed_as(equal, equal, invoices, {"invoice-1", "invoice-3"}), "other");
+  EXPECT_EQ(replayed_as(equal, equal, invoices, {"invoice-3", "invoice-4"}), "ambiguous");
+  EXPECT_EQ(replayed_as({"1", "2"}, {"2", "1"}, {"f3a9c0d1", "77be01aa"}, {"09c4e5f2", "d00d1e55"}), "1 0");
+}
+
+TEST(ChildHasher, ANewTimeOrIdHidesNoOtherValueOfALargePart) {
+  const auto large = [](int page, std::int64_t at, std::string_view id = "constant") {
+    return fmt::format(R"([{},{},"{}",{}])", page, at, id, fmt::join(std::vector(40, 0), ","));
+  };
+  constexpr std::int64_t kAt = kHashedAtMs;
+  EXPECT_EQ(replayed_as({large(1, kAt, "f3a9c0d1"), large(2, kAt + 1, "77be01aa")},
+                        {large(2, kAt + 2, "09c4e5f2"), large(1, kAt + 3, "d00d1e55")}),
+            "1 0");
+  EXPECT_EQ(replayed_as({large(1, kAt), large(2, kAt)}, {large(1, kAt + 2), large(3, kAt + 2)}), "other");
+  // Times that stay still tell the children apart.
+  EXPECT_EQ(replayed_as({large(1, kAt), large(1, kAt + 1)}, {large(1, kAt + 1), large(1, kAt)}), "1 0");
+}
+
+TEST(ChildHasher, ANewTimeHidesNoOtherFieldOfTheLargestCall) {
+  const auto listed_at = [](std::int64_t at) {
+    ChildValues values;
+    for (int i = 0; i < 10'000; ++i)
+      values.push_back(fmt::format(R"([{0},{0},{0},{0},[{1},{2},"random-{2}"]])", i % 2, i, at + i));
+    return values;
+  };
+  ChildValues later = listed_at(kHashedAtMs + 60'000);
+  std::ranges::reverse(later);
+  const auto indexes =
+      match_children(contents_in_delivery(listed_at(kHashedAtMs), 1), contents_in_delivery(later, 2));
+  ASSERT_TRUE(indexes);
+  EXPECT_TRUE(std::ranges::is_sorted(*indexes, std::ranges::greater()));
 }
 
 TEST(ChildHasher, ANewVersionOfTheHandlerMayAddAField) {

@@ -137,5 +137,4 @@ def _refusing(step: str, index: int) -> Iterator[None]:
 def _entry_of(step: str, index: int, child: Child, encoder: Encoder) -> object:
     with _refusing(step, index):
         entry = json.loads(pack_jobs([child.job], encoder)[0].json)
-    del entry["token"]  # the call stores each child once
     return entry | {"queue": child.topic}

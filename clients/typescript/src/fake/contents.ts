@@ -21,17 +21,22 @@ export function contentsOf(job: {
     value: string;
     key?: string;
     id?: string;
+    token: string;
     headers?: object;
 }): Contents {
     const fields: Contents = new Map([["queue", { value: job.queue, kind: PLAIN }]]);
-    const add = (path: string, value: unknown) => {
+    const add = (path: string, value: unknown, least: number) => {
         const members = typeof value === "object" && value !== null ? Object.entries(value) : [];
-        if (members.length === 0 || members.length > MEMBERS_MAX) {
-            fields.set(path, { value: JSON.stringify(value), kind: kindOf(value) });
-        } else for (const [name, member] of members) add(`${path} ${JSON.stringify(name)}`, member);
+        if (members.length === 0) {
+            fields.set(path, { value: JSON.stringify(value), kind: Math.max(least, kindOf(value)) });
+        }
+        for (const [name, member] of members) {
+            add(`${path} ${JSON.stringify(name)}`, member, members.length > MEMBERS_MAX ? MAY_BE_RANDOM : least);
+        }
     };
-    add("", { value: JSON.parse(job.value) as unknown, key: job.key ?? null });
-    for (const [name, value] of Object.entries({ ...job.headers, "": job.id })) {
+    add("", { value: JSON.parse(job.value) as unknown, key: job.key ?? null }, PLAIN);
+    if (job.id !== job.token) add("id", job.id, PLAIN);
+    for (const [name, value] of Object.entries(job.headers ?? {})) {
         fields.set(`headers ${name}`, { value: String(value), kind: INCIDENTAL });
     }
     return fields;

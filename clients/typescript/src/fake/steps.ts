@@ -24,7 +24,7 @@ export interface SentCall {
     name: string;
     timeout?: string;
     digest?: string;
-    children: (Omit<SentJob, "token"> & { queue: string })[];
+    children: (SentJob & { queue: string })[];
 }
 
 /** The part of the Store that steps use. */

@@ -56,8 +56,7 @@ export async function sendChildren(
         const { name, data, headers } = child.job;
         const { id, json } = refusing(() => packJob(name, data, { ...child.options, headers }), isWrong(step, index));
         ids.set(child, id);
-        // The call stores each child once, so a child has no token.
-        return { ...(JSON.parse(json) as object), token: undefined, queue: child.topic };
+        return { ...(JSON.parse(json) as object), queue: child.topic };
     };
     let work = async (): Promise<unknown> => (answer = await send(children.map(entryOf)));
     const adding = hooks.filter((hook) => hook.aroundAdd !== undefined);
