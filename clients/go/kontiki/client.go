@@ -27,6 +27,7 @@ type Config struct {
 	// Token is a bearer token of single sign-on, in place of User and Password.
 	Token string
 	// TokenFunc gives such a token. It is called again when a broker refuses the last one.
+	// Concurrent requests share a call, whose context lasts 30 s.
 	TokenFunc func(context.Context) (string, error)
 
 	// CAFile has the PEM certificates that replace the system's trusted ones.

@@ -8,6 +8,8 @@
 //
 // Data, results, progress, signals and the values of steps travel as JSON, by the rules of [encoding/json/v2].
 // Names match regardless of case, dashes and underscores. A [time.Duration] is a number of nanoseconds.
+// The tag omitempty also omits 0 and false, and a nil slice or map arrives empty. An add refuses a string that is not
+// UTF-8. Elsewhere such bytes become U+FFFD.
 // A value of type any gets an integer that a float64 would round as an int64, a uint64 or a [math/big.Int] pointer.
 //
 // # Errors

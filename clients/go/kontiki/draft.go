@@ -49,7 +49,7 @@ func valueOf(name string, data any) ([]byte, *Error) {
 	if err := checkText("The name of a job", name); err != nil {
 		return nil, err
 	}
-	text, err := encode(data)
+	text, err := encode(data, addedJSON)
 	if err != nil {
 		return nil, newError("The data of the job %q cannot be stored: %v", name, err).causedBy(err)
 	}

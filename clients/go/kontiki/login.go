@@ -4,18 +4,34 @@ import (
 	"context"
 	"encoding/base64"
 	"strings"
+	"sync"
 	"sync/atomic"
+	"time"
+)
+
+const (
+	tokenPatience = 10 * time.Second // then a token function that has not answered is called again
+	tokenTimeout  = 30 * time.Second
 )
 
 // login makes the header Authorization. Concurrent requests share one call of the token function.
 type login struct {
 	newToken func(context.Context) (string, error)
-	renewing chan struct{} // holds an item during that call
 	header   atomic.Pointer[string]
+
+	mutex   sync.Mutex
+	pending *tokenCall
+}
+
+type tokenCall struct {
+	began  time.Time
+	done   chan struct{}
+	header *string
+	err    *Error
 }
 
 func newLogin(config Config) (*login, *Error) {
-	l := &login{newToken: config.TokenFunc, renewing: make(chan struct{}, 1)}
+	l := &login{newToken: config.TokenFunc}
 	hasUser, hasToken, hasFunc := config.User != "", config.Token != "", config.TokenFunc != nil
 	switch {
 	case hasUser != (config.Password != ""):
@@ -25,7 +41,8 @@ func newLogin(config Config) (*login, *Error) {
 	case hasUser:
 		l.header.Store(new("Basic " + base64.StdEncoding.EncodeToString([]byte(config.User+":"+config.Password))))
 	case hasToken:
-		return l, l.useToken(config.Token)
+		_, err := l.useToken(config.Token)
+		return l, err
 	}
 	return l, nil
 }
@@ -35,24 +52,46 @@ func (l *login) current(ctx context.Context) (*string, *Error) {
 	if header := l.header.Load(); header != nil || l.newToken == nil {
 		return header, nil
 	}
+	l.mutex.Lock()
+	if l.pending == nil || time.Since(l.pending.began) > tokenPatience {
+		if header := l.header.Load(); header != nil {
+			l.mutex.Unlock()
+			return header, nil
+		}
+		l.pending = &tokenCall{began: time.Now(), done: make(chan struct{})}
+		go l.renew(context.WithoutCancel(ctx), l.pending)
+	}
+	call := l.pending
+	l.mutex.Unlock()
 	select {
-	case l.renewing <- struct{}{}:
-		defer func() { <-l.renewing }()
+	case <-call.done:
 	case <-ctx.Done():
 		return nil, errorOfKind(ErrUnavailable, "The token function has not answered.")
 	}
-	if header := l.header.Load(); header != nil {
-		return header, nil
+	if call.err != nil {
+		return nil, new(*call.err) // each request may change its error
 	}
+	return call.header, nil
+}
+
+// renew has its own goroutine, so a function that ignores its context holds no request beyond that request's time.
+func (l *login) renew(ctx context.Context, call *tokenCall) {
+	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
+	defer cancel()
+	defer func() {
+		l.mutex.Lock()
+		defer l.mutex.Unlock()
+		if l.pending == call {
+			l.pending = nil
+		}
+		close(call.done)
+	}()
+	// The cause may contain a secret, so the message leaves it out.
+	call.err = errorOfKind(ErrUnavailable, "The token function has failed.")
 	var token string
-	if err := recovering(func() (err error) { token, err = l.newToken(ctx); return err }); err != nil {
-		// The cause may contain a secret, so the message leaves it out.
-		return nil, errorOfKind(ErrUnavailable, "The token function has failed.").causedBy(err)
+	if call.err.cause = recovering(func() (err error) { token, err = l.newToken(ctx); return err }); call.err.cause == nil {
+		call.header, call.err = l.useToken(token)
 	}
-	if err := l.useToken(token); err != nil {
-		return nil, err
-	}
-	return l.header.Load(), nil
 }
 
 // discard forgets a header that a broker has refused. It gives false if there can be no other.
@@ -63,11 +102,12 @@ func (l *login) discard(refused *string) bool {
 	return l.newToken != nil
 }
 
-func (l *login) useToken(token string) *Error {
+func (l *login) useToken(token string) (*string, *Error) {
 	token = strings.TrimSpace(token)
 	if token == "" || strings.ContainsFunc(token, func(r rune) bool { return r < '!' || r > '~' }) {
-		return newError("A token must be a text of ASCII characters without blanks.")
+		return nil, newError("A token must be a text of ASCII characters without blanks.")
 	}
-	l.header.Store(new("Bearer " + token))
-	return nil
+	header := new("Bearer " + token)
+	l.header.Store(header)
+	return header, nil
 }

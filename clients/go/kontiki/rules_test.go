@@ -8,6 +8,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io"
+	"log/slog"
 	"math"
 	"math/big"
 	"net"
@@ -80,6 +81,50 @@ func TestTheNamesOfOtherLanguagesFillTheFields(t *testing.T) {
 	if text, err := Value("plain text").Decode[string](); err != nil || text != "plain text" {
 		t.Error(text, err)
 	}
+}
+
+func TestTheClosestOfSeveralNamesFillsAField(t *testing.T) {
+	type row struct {
+		ID     string
+		UserID int64 `json:"user_id"`
+		To     string
+		Rest   map[string]int
+	}
+	const text = `{"_id":{"oid":1},"id":"a","user_id":9223372036854775807,"userId":2,"to":"ada","rest":{"_a":1,"a":2}}`
+	got, err := decode[map[string][]*row]([]byte(`{"rows":[` + text + `,null]}`))
+	want := map[string][]*row{"rows": {{"a", math.MaxInt64, "ada", map[string]int{"_a": 1, "a": 2}}, nil}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Error(got, err)
+	}
+}
+
+func TestValuesKeepTheHabitsOfTheOlderJSON(t *testing.T) {
+	text, refusal := encodeForStep("It", struct {
+		Limit int `json:"limit,omitempty"`
+		Name  string
+	}{0, "a\xff"})
+	half, err := decode[string]([]byte(`"a\ud800"`))
+	if refusal != nil || string(text) != "{\"Name\":\"a\ufffd\"}" || err != nil || half != "a\ufffd" {
+		t.Error(string(text), refusal, half, err)
+	}
+}
+
+func TestATokenFunctionThatHangsHoldsNoCallBeyondItsTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		defer close(release)
+		client, err := NewClient(Config{
+			URLs: []string{"http://127.0.0.1:1"}, Logger: slog.New(slog.DiscardHandler),
+			TokenFunc: func(context.Context) (string, error) { <-release; return "", io.EOF },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		if err := client.Queue("mail").Pause(t.Context()); !errors.Is(err, ErrUnavailable) || time.Since(began) != timeoutDefault {
+			t.Error(time.Since(began), err)
+		}
+	})
 }
 
 func TestAnOptionFitsOnlyItsCalls(t *testing.T) {

@@ -39,6 +39,9 @@ type savedError struct {
 	// Fields has the name "" for an error that is itself a string or a number.
 	Fields  map[string]jsontext.Value `json:"go_fields,omitzero"`
 	Wrapped []savedError              `json:"go_wrapped,omitzero"`
+	// These are set if the error has chosen a verdict.
+	Verdict verdictKind `json:"go_verdict,omitzero"`
+	WaitMs  int64       `json:"go_wait_ms,omitzero"`
 }
 
 // commonKinds are matched by the method Is of other errors, which a copy lacks.
@@ -53,7 +56,7 @@ func newStepError(step string, cause error) *StepError {
 		one, bytes := savedFormOf(err), 0
 		for name, field := range plainFieldsOf(reflect.ValueOf(err)) {
 			// A field that is too large or no JSON, such as NaN, stays zero in a copy.
-			if text, err := encode(field.Interface()); err == nil && bytes+len(text) <= savedErrorBytesMax {
+			if text, err := encode(field.Interface(), userJSON); err == nil && bytes+len(text) <= savedErrorBytesMax {
 				one.Fields[name], bytes = text, bytes+len(text)
 			}
 		}
@@ -65,11 +68,16 @@ func newStepError(step string, cause error) *StepError {
 		}
 	}
 	all[0].Wrapped = all[1:]
+	if chosen, _ := choiceIn(cause, 0); chosen != nil {
+		all[0].Verdict, all[0].WaitMs = chosen.kind, millisecondsOf(chosen.wait)
+	}
 	return &StepError{Step: step, saved: all[0], cause: cause}
 }
 
 func savedFormOf(err error) savedError {
-	return savedError{fmt.Sprintf("%T", err), cut(fmt.Sprint(err), savedErrorBytesMax), map[string]jsontext.Value{}, nil}
+	return savedError{
+		Type: fmt.Sprintf("%T", err), Message: cut(fmt.Sprint(err), savedErrorBytesMax), Fields: map[string]jsontext.Value{},
+	}
 }
 
 // fieldsOf gives the exported fields of a struct or of a pointer to one, or else the value itself.

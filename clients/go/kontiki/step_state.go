@@ -73,6 +73,7 @@ func (g *gate) leave() {
 type branch struct {
 	gate
 	hasWait bool
+	waits   []stepWait
 	// isClosed is true once it has got ErrSuspended. No further step runs in it.
 	isClosed bool
 	// caught has the errors of its steps that are not saved yet.
@@ -100,7 +101,6 @@ type steps struct {
 	used  map[stepName]bool
 	root  branch
 	all   gate
-	waits []stepWait
 	// failure is an error beside a wait. It counts in place of the wait, which might otherwise hide it for ever.
 	failure   error
 	isStopped bool
@@ -307,7 +307,7 @@ func (l *lease) mustStop() bool {
 // suspend returns once no step of the branch runs. So a caller that then cancels a context interrupts none.
 func (l *lease) suspend(at scope, waits ...stepWait) error {
 	s := &l.steps
-	s.waits, at.branch.hasWait = append(s.waits, waits...), true
+	at.branch.waits, at.branch.hasWait = append(at.branch.waits, waits...), true
 	if at.step != nil {
 		// A step that saves the cursor can stop there. It cannot wait for its own end, and must save no value.
 		at.step.isInterrupted = true
@@ -383,7 +383,7 @@ func (l *lease) endSteps(err error) error {
 		idle := s.all.idle
 		s.unlocked(func() { <-idle })
 	}
-	isSuspended := len(s.waits) > 0 || s.isStopped
+	isSuspended := len(s.root.waits) > 0 || s.isStopped
 	if isSuspended && s.failure != nil && !isOfStep(err) {
 		err = s.failure
 	}
@@ -396,7 +396,7 @@ func (l *lease) endSteps(err error) error {
 	case !isSuspended || s.failure != nil || isOfStep(err):
 		return err
 	case !s.isStopped:
-		waits = s.waits
+		waits = s.root.waits
 	}
 	if err := l.saveCaught(scope{branch: &s.root}); err != nil {
 		return err

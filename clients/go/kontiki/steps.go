@@ -67,7 +67,8 @@ func (l *lease) step(
 		}
 		return err
 	})
-	if failure != nil && IsFailure(failure) {
+	// A step that its caller has cancelled, as an errgroup does, has not failed by itself.
+	if failure != nil && IsFailure(failure) && ctx.Err() != context.Canceled {
 		at.branch.caught = append(at.branch.caught, failure)
 	}
 	return value, l.failedIn(at, err)
@@ -211,8 +212,9 @@ func (d *Delivery) SaveCursor(ctx context.Context, value any) error {
 // Together runs the functions on goroutines of their own, and returns when all have returned. Each must pass its own
 // context to the calls for steps. Unlike in an errgroup, the wait or the error of one function holds up no other.
 //
-// It gives their joined errors, in which a panic is a [*PanicError]. Otherwise it gives [ErrSuspended] while one of
-// them waits. A failed call or wait is held back until the calls beside it have ended, so no healthy child is cancelled.
+// It gives their joined errors, in which a panic is a [*PanicError]. The job then does not wait for the others.
+// Otherwise it gives [ErrSuspended] while one of them waits.
+// A failed call or wait is held back until the calls beside it have ended, so no healthy child is cancelled.
 func (d *Delivery) Together(ctx context.Context, functions ...func(context.Context) error) error {
 	l := d.held()
 	s := &l.steps
@@ -268,14 +270,15 @@ func (l *lease) merge(at scope, branches []branch, errs []error) error {
 	if len(errs) == 1 {
 		err = errs[0]
 	}
-	if !isSuspended {
+	// The handler may catch the error and go on. The job then does not wait for the other branches.
+	if !isSuspended || err != nil && len(s.openCallsBeside(err)) == 0 {
 		return err
 	}
 	if s.failure == nil {
 		s.failure = err
 	}
-	if suspension := l.suspend(at); err == nil || len(s.openCallsBeside(err)) > 0 {
-		return suspension
+	for _, own := range branches {
+		at.branch.waits = append(at.branch.waits, own.waits...)
 	}
-	return err
+	return l.suspend(at)
 }

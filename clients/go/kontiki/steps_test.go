@@ -1,6 +1,7 @@
 package kontiki_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"kontiki.invalid/kontiki.git/clients/go/kontiki"
 )
@@ -111,6 +113,59 @@ func TestAJobThatATestHasMadeRefusesItsSteps(t *testing.T) {
 	if err := job.Sleep(t.Context(), "nap", 0); !strings.Contains(fmt.Sprint(err), "kontikitest") || job.Progress(1) != nil {
 		t.Error(err)
 	}
+}
+
+func TestAHandlerGoesOnAfterAnErrorOfTogether(t *testing.T) {
+	s := newScene(t)
+	task := s.task[bool, string]("job")
+	worker := s.worker(kontiki.WorkerConfig{})
+	worker.Handle(task, func(ctx context.Context, job *kontiki.Job[bool]) (string, error) {
+		err := job.Together(ctx,
+			func(ctx context.Context) error { return job.Sleep(ctx, "long", time.Hour) },
+			func(ctx context.Context) error {
+				if job.Data {
+					return fs.ErrClosed
+				}
+				_, err := job.WaitFor[any](ctx, "soon", kontiki.Within(time.Millisecond))
+				return err
+			})
+		if errors.Is(err, fs.ErrClosed) {
+			return "", kontiki.Reject(err)
+		} else if _, isLate := errors.AsType[*kontiki.WaitTimeoutError](err); !isLate {
+			return "", err
+		}
+		return job.Step(ctx, "escalate", func(context.Context) (string, error) { return "escalated", nil })
+	})
+	s.start(worker)
+	s.same(s.must(task.Wait(s.ctx, client, s.must(task.Add(s.ctx, client, false)))), "escalated")
+	s.same(*s.inState(s.must(task.Add(s.ctx, client, true)), "dead").Tries, 1)
+}
+
+func TestASavedErrorKeepsItsVerdictAndACancelledStepIsNotSaved(t *testing.T) {
+	s := newScene(t)
+	task := s.task[any, any]("job")
+	var charges, cancelled atomic.Int32
+	worker := s.worker(kontiki.WorkerConfig{})
+	worker.Handle(task, func(ctx context.Context, job *kontiki.Job[any]) (any, error) {
+		_, failure := job.Step(ctx, "charge", func(context.Context) (any, error) {
+			charges.Add(1)
+			return nil, kontiki.Reject(errors.New("declined"))
+		})
+		sibling, cancel := context.WithCancel(ctx)
+		defer cancel()
+		_, err := job.Step(sibling, "pack", func(ctx context.Context) (any, error) {
+			cancelled.Add(1)
+			cancel()
+			return nil, ctx.Err()
+		})
+		if !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+		return nil, cmp.Or(job.Sleep(ctx, "pause", 0), failure)
+	})
+	s.start(worker)
+	dead := s.inState(s.must(task.Add(s.ctx, client, nil)), "dead")
+	s.same([]any{dead.LastError, *dead.Tries, charges.Load(), cancelled.Load()}, []any{"declined", 1, int32(1), int32(2)})
 }
 
 func TestAPanicBesideAWaitFailsTheTry(t *testing.T) {

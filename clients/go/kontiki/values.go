@@ -6,6 +6,7 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"math/big"
+	"reflect"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -19,10 +20,13 @@ const (
 
 var (
 	// A repeated signal must have the same text, so maps are sorted.
-	userJSON = json.JoinOptions(
-		json.MatchCaseInsensitiveNames(true), json.Deterministic(true), jsonv1.FormatDurationAsNano(true))
+	// A refusal of bytes that are not UTF-8 would come after the work, so they become U+FFFD.
+	userJSON = json.JoinOptions(json.MatchCaseInsensitiveNames(true), json.Deterministic(true),
+		jsontext.AllowInvalidUTF8(true), jsonv1.FormatDurationAsNano(true), jsonv1.OmitEmptyWithLegacySemantics(true))
+	// An add can still refuse them without harm.
+	addedJSON                 = json.JoinOptions(userJSON, jsontext.AllowInvalidUTF8(false))
 	userJSONWithLargeIntegers = json.JoinOptions(userJSON, json.WithUnmarshalers(json.UnmarshalFromFunc(readExactly)))
-	// Python and JavaScript can write half a surrogate pair. Only the decoding into the user's type refuses that.
+	// Python and JavaScript can write half a surrogate pair.
 	lenientJSON = json.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
 )
 
@@ -51,20 +55,24 @@ func decode[T any](text []byte) (value T, err error) {
 	if hasLongNumber(text) {
 		options = userJSONWithLargeIntegers
 	}
-	err = json.Unmarshal(text, &value, options)
-	return value, err
+	if err = json.Unmarshal(text, &value, options); err == nil {
+		return value, nil
+	}
+	var again T
+	err = json.Unmarshal(withoutRivals(text, reflect.TypeFor[T](), 0), &again, options)
+	return again, err
 }
 
-func encode(value any) (text []byte, err error) {
+func encode(value any, options json.Options) (text []byte, err error) {
 	if raw, isRaw := value.(jsontext.Value); isRaw && utf8.Valid(raw) && raw.IsValid(lenientJSON) {
 		return raw, nil
 	}
-	return json.Marshal(value, userJSON)
+	return json.Marshal(value, options)
 }
 
 // encodeWithin begins its error with the subject, such as "The result".
 func encodeWithin(subject string, value any, bytesMax int) ([]byte, *Error) {
-	text, err := encode(value)
+	text, err := encode(value, userJSON)
 	if err != nil {
 		return nil, newError("%s cannot be stored: %v", subject, err).causedBy(err)
 	}

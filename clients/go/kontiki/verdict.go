@@ -74,6 +74,10 @@ func choiceIn(err error, depth int) (*choice, error) {
 	if lastingKindOf(err) != "" {
 		return &choice{kind: kindReject}, err
 	}
+	if own, isOwn := err.(*StepError); isOwn && (own.saved.Verdict == kindReject || own.saved.Verdict == kindRelease) &&
+		own.cause == nil {
+		return &choice{kind: own.saved.Verdict, wait: fromMilliseconds(own.saved.WaitMs)}, err
+	}
 	switch wrapper := err.(type) {
 	case *choice:
 		return wrapper, err
