@@ -66,7 +66,7 @@ async function picture(name) {
 }
 
 async function turnOn() {
-  await kontiki("queue create docs --lock 1h --keep 1h");
+  await kontiki("queue create docs --lock 1h --keep 1h --no-batches");
   await tab.go("queues/docs");
   await tab.press("Add job");
   assert.equal(await tab.dialog.getByLabel("Batch").count(), 0);
