@@ -36,8 +36,8 @@ export function cursorPager(cursors, next, turn, nextText = "Next") {
  */
 export function pagedList(page, filterLabel, load) {
   const kept = (/** @type {string} */ name) => page.query.get(name) ?? "";
-  const skip = /^\d{1,9}$/.test(kept("skip")) ? Number(kept("skip")) : 0;
-  const slice = { filter: kept("filter"), skip, limit: ROWS, sort: kept("sort") };
+  const first = /^\d{1,9}$/.test(kept("skip")) ? Number(kept("skip")) : 0;
+  const slice = { filter: kept("filter"), skip: first, limit: ROWS, sort: kept("sort") };
   /** The address keeps the change. @param {Partial<Slice>} change */
   const choose = (change) => {
     const { filter, sort, skip } = Object.assign(slice, { skip: 0 }, change);

@@ -56,7 +56,7 @@ function createMirror(done) {
   });
 }
 
-/** It sends only the changed fields, so that it undoes nobody else's change. @param {Mirror} old @param {() => void} done */
+/** It sends only the changed fields, to undo no other change. @param {Mirror} old @param {() => void} done */
 function changeMirror(old, done) {
   const changed = (/** @type {string} */ value, /** @type {string | null} */ before) =>
     value === (before ?? "") ? undefined : value || null;

@@ -209,11 +209,8 @@ export function show(page) {
     for (const part of [reasons, errors, keys]) part.expire();
     refresh();
   };
-  const list = new JobList(
-    name,
-    (hasChanged) => (hasChanged ? reload() : turn()),
-    (filter) => choose(filter),
-  );
+  const listChanged = (/** @type {boolean} */ hasChanged) => (hasChanged ? reload() : turn());
+  const list = new JobList(name, listChanged, (filter) => choose(filter));
   let asked = askedFilter(page.query);
   if (asked) list.turnTo(asked, history.state ?? []);
   if (batches.isOpen) batches.cursors = history.state ?? [];

@@ -192,12 +192,12 @@ export class Tab {
   }
 
   /**
-   * Saves a picture in the folder that SCREENSHOTS names, if it is set. Hiding the caret would breach the content policy.
+   * Saves a picture in the folder that SCREENSHOTS names. Hiding the caret would breach the content policy.
    * @param {string} name
    */
   async picture(name) {
-    if (process.env.SCREENSHOTS)
-      await this.page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png`, caret: "initial" });
+    const folder = process.env.SCREENSHOTS;
+    if (folder) await this.page.screenshot({ path: `${folder}/${name}.png`, caret: "initial" });
   }
 
   /** Fails if the steps do, or if the page has a fault meanwhile. @param {(tab: Tab) => Promise<void>} steps */

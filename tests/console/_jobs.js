@@ -48,7 +48,7 @@ async function chartedAdds(chart) {
   return Math.round([...line.matchAll(/ ([\d.]+)/g)].reduce((sum, [, y]) => sum + top * (1 - Number(y) / 1000), 0));
 }
 
-/** Waits until the day and the week show so many adds in all. @param {Tab} tab @param {string} queue @param {number} adds */
+/** Waits for so many adds in the day and the week. @param {Tab} tab @param {string} queue @param {number} adds */
 export async function seeAdds(tab, queue, adds) {
   for (const [span, title] of Object.entries({ day: "Jobs per 15 minutes", week: "Jobs per hour" })) {
     await tab.go(`queues/${queue}?span=${span}`);

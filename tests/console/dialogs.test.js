@@ -47,15 +47,17 @@ const step = (/** @type {string} */ promise, /** @type {() => Promise<void>} */ 
 
 /** The next such change reaches the broker, and its answer is lost. @param {RegExp} url */
 async function loseAnswer(url) {
-  let isLost = false;
-  await page.route(url, async (route) => {
-    if (isLost || route.request().method() !== "POST" || route.request().postDataJSON().dry_run) {
-      return route.continue();
-    }
-    isLost = true;
-    assert.equal((await route.fetch()).status(), 200);
-    return route.abort();
-  });
+  await page.evaluate((pattern) => {
+    const real = fetch;
+    window.fetch = async (path, options) => {
+      const answer = await real(path, options);
+      if (options?.method !== "POST" || !new RegExp(pattern).test(String(path))) return answer;
+      if (JSON.parse(String(options.body ?? "{}")).dry_run) return answer;
+      window.fetch = real;
+      if (!answer.ok) return answer;
+      throw new TypeError("The answer is lost.");
+    };
+  }, url.source);
 }
 
 async function ofJobs() {
