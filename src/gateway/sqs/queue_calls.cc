@@ -157,7 +157,8 @@ Task<json::object> delete_queue(Request& request) {
 Task<json::object> purge_queue(Request& request) {
   const Queue queue = co_await queue_of(request);
   request.call.change += " " + queue.name;
-  co_await kafka_client::purge_queue(request.client(), queue.name);
+  const kafka_client::PurgeChoice all{.keeps_finished = false};
+  co_await kafka_client::purge_queue(request.client(), queue.name, all);
   co_return json::object();
 }
 

@@ -4,6 +4,7 @@
 #include "kafka_client/jobs/held_jobs.h"
 #include "kafka_client/jobs/offset_ranges.h"
 #include "kafka_client/jobs/queue_jobs.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "kafka_client/partition_requests.h"
 #include "metadata/queues.h"
 
@@ -80,7 +81,9 @@ Task<Purged> purge_queue(Client& client, const std::string& name, PurgeChoice ch
     stored += logs.gaps_of(one).messages_in(Offset(starts[one]), Offset(end));
     purged.ends.push_back(ends[one] = end);
   }
-  purged.cancels = keeps_finished_jobs(report) && stored > purged.jobs;
+  const std::vector<std::string> readers = co_await share_groups_of(client, name);
+  purged.cancels = (choice.keeps_finished && keeps_finished_jobs(report) && stored > purged.jobs) ||
+                   std::ssize(readers) > std::ranges::count(readers, name);
   if (choice.is_dry_run) co_return purged;
   if (purged.cancels) {
     auto cancel = [&](std::int32_t number) {

@@ -53,6 +53,15 @@ class DryRuns(HttpStepsTest):
             self.assertEqual(self.http.ask("GET", f"{QUEUE}/job?id=done")[0], 200 if cancels else 404)
             self.do("queue delete jobs --force")
 
+    def test_a_purge_leaves_the_jobs_of_another_share_group(self) -> None:
+        self.serve("jobs")
+        self.jobs(3)
+        audit = "/queues/jobs/audit/take?max=1&wait=30s"
+        self.do("group alter audit --set share.auto.offset.reset=earliest")
+        self.assertEqual(len(self.http.post(audit, {})["messages"]), 1)
+        self.assertEqual(self.do("queue purge jobs"), "cancelled 3 jobs of queue jobs\n")
+        self.assertEqual([one["offset"] for one in self.http.post(audit, {})["messages"]], [1])
+
     def test_a_purge_that_cancels_releases_no_follower(self) -> None:
         self.serve("jobs --keep 1h --batches")
         self.add("done")

@@ -107,6 +107,8 @@ class OneBroker(SqsTest):
             self.assertEqual(self.code_of(sqs.send_message, QueueUrl=name, MessageBody="x"),
                              (OLD + "NonExistentQueue", 400))
 
+        sqs.send_message(QueueUrl=url, MessageBody="deleted")
+        sqs.delete_message(QueueUrl=url, ReceiptHandle=self.receive(url)[0]["ReceiptHandle"])
         sqs.send_message(QueueUrl=url, MessageBody="locked")
         self.receive(url)
         sqs.send_message(QueueUrl=url, MessageBody="ready")
@@ -114,6 +116,7 @@ class OneBroker(SqsTest):
         self.wait_for_counts(url, 1, 1, 1)
         sqs.purge_queue(QueueUrl=url)
         self.wait_for_counts(url, 0, 0, 0)
+        self.assertEqual(self.do(f"consume {url.rpartition('/')[2]} --from beginning --exit-at-end"), "")
         with ThreadPoolExecutor(1) as pool:
             waiting = pool.submit(self.code_of, sqs.receive_message, QueueUrl=url, WaitTimeSeconds=20)
             sqs.delete_queue(QueueUrl=url)
