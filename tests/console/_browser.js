@@ -192,12 +192,12 @@ export class Tab {
   }
 
   /**
-   * Saves a picture in the folder that SCREENSHOTS names. Hiding the caret would breach the content policy.
+   * Saves a picture in the folder that SCREENSHOTS names.
    * @param {string} name
    */
   async picture(name) {
     const folder = process.env.SCREENSHOTS;
-    if (folder) await this.page.screenshot({ path: `${folder}/${name}.png`, caret: "initial" });
+    if (folder) await this.page.screenshot({ path: `${folder}/${name}.png` });
   }
 
   /** Fails if the steps do, or if the page has a fault meanwhile. @param {(tab: Tab) => Promise<void>} steps */
