@@ -102,6 +102,35 @@ class LongSleeps(StepSites):
             self.assertEqual((steps["charge"]["value"], steps["nap"]["state"], job["delivery_count"]),
                              ("secret of sleeper", "done", 1))
 
+    def test_a_restart_neither_ends_nor_renews_the_wait_for_a_signal(self) -> None:
+        def send(name: str) -> int:
+            return self.http.ask("POST", "/api/queues/jobs/jobs/signal", {"id": name, "name": "go", "value": "1"})[0]
+
+        def state_of_wait(name: str) -> tuple[str, int]:
+            job, = self.take("jobs", name)
+            return self.steps("jobs", job)["go"]["state"], job["delivery_count"]
+
+        for name in "answered", "unanswered", "missed":
+            self.add("jobs", name)
+            self.wait_for("jobs", *self.take("jobs", name), "signal", "go", time="36h" if name == "missed" else "1d")
+        self.clock.step(12 * HOUR)
+        self.restart(self.first)
+        self.clock.step(11 * HOUR)
+        self.assertEqual((self.take_ready("jobs"), send("answered")), ([], 200))
+        job, = self.take("jobs", "answered")
+        self.assertEqual(self.saved("jobs", job), {"go": "1"})
+        self.settle("jobs", "accept", [job])
+        self.clock.step(HOUR + 1)
+        self.assertEqual((state_of_wait("unanswered"), send("unanswered")), (("timed_out", 1), 409))
+        self.do("queue job cancel jobs unanswered")
+
+        self.assertEqual(self.first.stop(), 0)
+        self.clock.step(12 * HOUR)
+        self.first.start()
+        self.first.wait_ready(HANG_SECONDS)
+        self.go_to(self.first)
+        self.assertEqual((state_of_wait("missed"), send("missed")), (("timed_out", 1), 409))
+
     def accept_neighbours(self) -> list[int]:
         jobs = self.take_ready("jobs")
         self.assertLessEqual({job["value"] for job in jobs}, {"neighbour"})
