@@ -145,7 +145,8 @@ def only_the_ids_that_a_handler_has_given_identify_its_children(stage):
     ids = [stage.new_id() for _ in range(5)]
     job = replayed(stage, call((1, ids[0]), (2, None), (2, None)), call((2, None), (1, ids[0]), (2, None)))
     same(stage.result(job)[0], [2, 1, 2])
-    stage.dies(replayed(stage, call((7, ids[1]), (7, ids[2])), call((7, ids[3]), (7, ids[4]))), "The call 'parts'")
+    job = replayed(stage, call((7, ids[1]), (7, ids[2])), call((7, ids[3]), (7, ids[4])))
+    stage.dies(job, "make the list of children in a step")
 
 
 def a_redriven_call_in_another_order_repeats_only_its_failed_child(stage):
