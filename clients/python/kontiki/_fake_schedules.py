@@ -23,7 +23,8 @@ class FakeSchedules:
         if name not in self._by_name:
             raise KontikiError(f"There is no schedule '{name}'.", 404, NOT_FOUND)
         if queue not in (None, owner := self._by_name[name]["queue"]):
-            raise KontikiError(f"The schedule '{name}' belongs to the queue '{owner}', not to '{queue}'.", 409, CONFLICT)
+            raise KontikiError(f"The schedule '{name}' belongs to the queue '{owner}', not to '{queue}'.",
+                               409, CONFLICT)
         return self._by_name.pop(name) if method == "DELETE" else self._by_name[name]
 
     def _put(self, name: str, wanted: dict[str, Any]) -> dict[str, Any]:
