@@ -73,7 +73,7 @@ func run(ctx context.Context) error {
 func measure(options Options, done *atomic.Int64) {
 	pass := func(seconds float64, doneMax int64) {
 		for began := time.Now(); time.Since(began).Seconds() < seconds && done.Load() < doneMax; {
-			time.Sleep(10 * time.Millisecond)
+			time.Sleep(2 * time.Millisecond)
 		}
 	}
 	pass(time.Minute.Seconds(), 1)

@@ -21,7 +21,7 @@ MODULE = ROOT / "bench/go"
 GO_TABLE = "jobs a second in Go"
 ASYNQ, RIVER, TYPESCRIPT = "asynq, not flushing", "River", "Kontiki for TypeScript"
 FIRST_BACKLOGS = {OURS: 100_000, TYPESCRIPT: 50_000, ASYNQ: 10_000, RIVER: 10_000}
-TINY_BACKLOG = 4000
+TINY_BACKLOG = 20_000
 
 
 def build(folder: Path, has_peers: bool) -> Path:
