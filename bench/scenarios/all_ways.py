@@ -156,4 +156,5 @@ def start(bench: Any, running: ExitStack, columns: set[str]) -> Walk:
         drivers[column] = running.enter_context(closing(node_program(column.lower(), addresses[column])))
     if PYTHON in columns:
         drivers[PYTHON] = running.enter_context(closing(python_program(addresses[PYTHON])))
+    bench.settle(2)  # The clients start meanwhile, which would disturb the first cells.
     return Walk(bench, Queues(ours), drivers, servers)
