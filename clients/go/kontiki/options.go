@@ -193,6 +193,7 @@ func TTL(ttl time.Duration) AddOption {
 		if ttl <= 0 {
 			s.refuse("TTL must be above 0, not %v.", ttl)
 		}
+		s.checkUnit("TTL", ttl)
 		s.ttl = apiDuration(ttl)
 	})
 }
@@ -209,7 +210,8 @@ func Tries(tries int) RetryOption {
 	})
 }
 
-// Backoff is the wait after a failed try. In a queue or a subscription it doubles with each try, up to [BackoffMax].
+// Backoff is the wait after a failed try. In a queue it is the first wait. The later ones at least double, and with few
+// tries they grow faster, so that the last one is [BackoffMax]. So a queue with three tries waits 1 s, and then 5 minutes.
 func Backoff(wait time.Duration) RetryOption {
 	return option(func(s *settings) {
 		s.backoff = &wait
@@ -229,6 +231,7 @@ func Timeout(timeout time.Duration) TimeoutOption {
 		if timeout <= 0 {
 			s.refuse("Timeout must be above 0, not %v.", timeout)
 		}
+		s.checkUnit("Timeout", timeout)
 		s.timeout = timeout
 	})
 }

@@ -49,7 +49,15 @@ func (s *settings) setDuration(option, name string, duration time.Duration) {
 	if duration < 0 {
 		s.refuse("%s must be at least 0, not %v.", option, duration)
 	}
+	s.checkUnit(option, duration)
 	s.set(name, millisecondsOf(duration))
+}
+
+// checkUnit refuses a bare number such as 30, which Go counts in nanoseconds.
+func (s *settings) checkUnit(option string, duration time.Duration) {
+	if duration > 0 && duration < time.Millisecond {
+		s.refuse("%s is %v, which is less than a millisecond. Give it a unit, as in 30*time.Second.", option, duration)
+	}
 }
 
 func (s *settings) setRate(option, name string, count int, per time.Duration) {

@@ -297,6 +297,7 @@ func TestAWorkersMistakesNeedNoRequest(t *testing.T) {
 		"is nil":            func(w *kontiki.Worker) { w.Handle(task, nil) },
 		"a handler already": func(w *kontiki.Worker) { w.Handle(task, nothing); w.Handle(task.In("other"), nothing) },
 		"Tries must":        func(w *kontiki.Worker) { w.Handle(task, nothing, kontiki.Tries(0)) },
+		"Give it a unit":    func(w *kontiki.Worker) { w.Handle(task, nothing, kontiki.Timeout(30)) },
 		"HandleOthers":      func(w *kontiki.Worker) { w.Handle(s.task[any, any]("*"), nothing) },
 	} {
 		worker := s.worker(kontiki.WorkerConfig{})
