@@ -69,11 +69,11 @@ export function showNoRights(page, grant) {
       ]),
     ),
     section(
-      "Ask an administrator to run this",
+      "Ask an administrator to run these commands",
       copyButton(grant),
       h("pre", {}, grant),
       muted(
-        groups.length > 0 && "With Group:NAME in place of the user, the command counts for a whole group. ",
+        groups.length > 0 && "With Group:NAME in place of the user, the commands count for a whole group. ",
         "This page goes on by itself once you have a right.",
       ),
     ),

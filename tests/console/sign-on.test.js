@@ -14,7 +14,8 @@ const [browser, stopProvider] = await Promise.all([
   startProvider(issuer, url, secret),
   produce("orders", [{ value: "the first order" }]),
   kontiki("queue create billing"),
-  kontiki("acl allow Group:support read --topic * --group *"),
+  kontiki("acl allow Group:support read --topic *"),
+  kontiki("acl allow Group:support describe,describe-configs --topic * --group * --cluster"),
 ]);
 
 /** The tab may also visit the provider, which is on localhost. @param {(tab: Tab) => Promise<void>} steps */
@@ -44,6 +45,27 @@ function people() {
       const { token } = await (await tab.page.request.get(`${url}api/session`)).json();
       const headers = { "X-Kontiki-Token": token };
       assert.equal((await tab.page.request.post(`${url}api/queues/billing/purge`, { headers })).status(), 403);
+    }));
+
+  it("shows a viewer the pages, and offers no change", () =>
+    visit(async (tab) => {
+      await kontiki("group reset-offsets report -t orders --to-earliest");
+      await kontiki("produce dlq.billing", { input: "failed\n" });
+      await signIn(tab, "queues/billing", "ann");
+      const changes = /^(Add|Change|Create|Delete|Drop|Pause|Purge|Redrive|Reset|Rewind|Send)/;
+      for (const [route, text] of [
+        ["queues/billing", "Tries of a job"],
+        ["topics/orders/settings", "cleanup.policy"],
+        ["consumers/group?name=report", "Messages behind"],
+        ["dead-letters/dlq.billing", "1 dead letter"],
+      ]) {
+        await tab.go(route);
+        await tab.sees(text);
+        assert.deepEqual(await tab.page.getByRole("button", { name: changes }).allTextContents(), [], route);
+        assert.equal(await tab.page.getByText(/lacks the permission|not shown to you/).count(), 0, route);
+      }
+      const rights = await tab.page.request.get(`${url}api/rights?topic=dlq.billing&group=billing`);
+      assert.deepEqual((await rights.json()).may, []);
     }));
 
   it("lets in a person with 200 groups, and logs out without a new login", () =>
@@ -94,13 +116,13 @@ function troubles() {
       await signIn(tab, "", "kim");
       await tab.sees("You have no rights yet");
       await tab.sees("<b>guests</b>, sales");
-      await tab.sees("kontiki acl allow kim read --topic '*' --group '*'");
+      await tab.sees("kontiki acl allow kim read --topic '*' kontiki acl allow kim describe,describe-configs");
       await tab.picture("sign-on-no-rights");
       await tab.page.setViewportSize({ width: 390, height: 700 });
       await tab.picture("sign-on-no-rights-phone");
       await tab.follow("Topics");
       await tab.sees("You have no rights yet");
-      await kontiki("acl allow kim read --topic * --group *");
+      await kontiki("acl allow kim read --topic *");
       await tab.polls(tab.rows.getByText("orders"));
       await kontiki("acl deny kim all --topic * --group *");
       await tab.polls(tab.page.getByText("You have no rights yet"));

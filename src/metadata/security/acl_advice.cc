@@ -42,8 +42,12 @@ std::string missing_permission(std::string_view user, AclOperation operation, Ac
                      user_in_acl_command(user), flag);
 }
 
+// It grants no read on groups, which would allow rewinding them and dropping dead letters.
 std::string reader_grant(std::string_view user) {
-  return fmt::format("kontiki acl allow {} read --topic '*' --group '*'", user_in_acl_command(user));
+  return fmt::format(
+      "kontiki acl allow {0} read --topic '*'\n"
+      "kontiki acl allow {0} describe,describe-configs --topic '*' --group '*' --cluster",
+      user_in_acl_command(user));
 }
 
 }  // namespace kontiki::metadata

@@ -138,7 +138,9 @@ class Logins(SignOnTest):
         stranger = self.sign_in(sub="o'hara; rm", groups=None, preferred_username="Kim", email_verified=False)
         self.assertEqual((stranger.session()["name"], stranger.session()["groups"]), ("Kim", []))
         self.assertEqual(stranger.http().get("/api/rights")["grant"],
-                         "kontiki acl allow 'o'\\''hara; rm' read --topic '*' --group '*'")
+                         "kontiki acl allow 'o'\\''hara; rm' read --topic '*'\n"
+                         "kontiki acl allow 'o'\\''hara; rm' describe,describe-configs "
+                         "--topic '*' --group '*' --cluster")
         id_token = self.provider.token(aud=CLIENT)
         self.assertEqual(Http(broker).code("GET", "/api/topics", Authorization="Bearer " + id_token), NOT_LOGGED_IN)
 
