@@ -1,5 +1,5 @@
 // The settings of a queue in plain words, and the dialog that changes them.
-import { queuePath, send, withQuery } from "./api.js";
+import { get, queuePath, send, withQuery } from "./api.js";
 import { h } from "./dom.js";
 import { TIME_UNITS, count, duration, plural } from "./format.js";
 import { ask, checkbox, field, fieldRow, input, select, unitSelect } from "./forms.js";
@@ -204,6 +204,14 @@ function inOwnWords(error) {
   throw error;
 }
 
+/** What becomes of the dead letters of a queue that gives up their topic. @param {string} name */
+async function lettersLeft(name) {
+  /** @type {Queue} */
+  const { dead, dead_letters: topic } = await get(queuePath(name));
+  if (dead === 0 || !topic) return "";
+  return `The topic ${topic} keeps ${dead ? plural(dead, "dead letter") : "the dead letters"}, which the queue no longer counts or lists.`;
+}
+
 /** It sends only the rules that the user has changed. @param {Queue} queue @param {() => void} done */
 function changeRules(queue, done) {
   const { name } = queue;
@@ -228,7 +236,10 @@ function changeRules(queue, done) {
       const changes = changesIn(values);
       const warnings = warningsOf("", await patch({ ...changes, dry_run: true }));
       if (resultsMs({ ...queue, ...changes }) < resultsMs(queue)) warnings.push("Older results are then deleted.");
-      return warnings.length > 0 && notice("warn", warnings.join(" "), " Apply again to go on.");
+      if (changes.dead_letters === null) warnings.push("A job that fails for good then leaves no dead letter.");
+      if (changes.dead_letters !== undefined && queue.dead_letters) warnings.push(await lettersLeft(name));
+      const text = warnings.join(" ").trim();
+      return text !== "" && notice("warn", text, " Apply again to go on.");
     },
     change: async (values) => {
       const changes = changesIn(values);

@@ -9,13 +9,14 @@ import { named, notice, table } from "./widgets.js";
 
 const ROWS_MAX = 100;
 
-/** @param {Rewound} rewound */
-function effect({ partitions, repeated, skipped, warning }) {
+/** @param {Rewound} rewound @param {Group} group */
+function effect({ partitions, repeated, skipped, warning }, { type }) {
   return [
     warning && notice("warn", warning),
     notice(
       skipped > 0 ? "warn" : "plain",
       `The group reads ${plural(repeated, "message")} again, and skips ${count(skipped)}.`,
+      type === "share" && skipped > 0 && " The skipped messages may include jobs that are cancelled already.",
       partitions.length > ROWS_MAX && ` The table has the first ${ROWS_MAX} of ${count(partitions.length)} partitions.`,
     ),
     table(
@@ -76,7 +77,7 @@ export function rewind(group, done) {
       const shown = await move(values, { dry_run: true });
       const new_offsets = shown.partitions.map(({ new_offset }) => new_offset);
       bounds = { new_offsets, repeated_max: shown.repeated, skipped_max: shown.skipped };
-      return effect(shown);
+      return effect(shown, group);
     },
     change: (values) =>
       move(values, bounds).then(

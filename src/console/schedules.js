@@ -31,6 +31,26 @@ const nextTimes = ({ next_times_ms }) =>
     ? ` Its next times are ${next_times_ms.map((ms) => `${timeText(ms)} ${zone(ms)}`).join(", ")}.`
     : "";
 
+/** As a request defines it. @param {Schedule} schedule @returns {Record<string, unknown>} */
+function definitionOf({ queue, cron, every_ms, zone: timeZone, value, key, priority, skip_unfinished }) {
+  const times = every_ms === null ? { cron } : { every: intervalText(every_ms) };
+  return { queue, ...times, zone: timeZone, value, key: key ?? undefined, priority, skip_unfinished };
+}
+
+/**
+ * Somebody else may have changed the schedule while the dialog was open. Only the edited fields replace that change.
+ * @param {Schedule} now @param {Schedule} old as the dialog has shown it @param {Record<string, unknown>} wanted
+ */
+function withEdits(now, old, wanted) {
+  const [merged, shown] = [now, old].map(definitionOf);
+  for (const names of [["cron", "every"], ["value"], ["key"], ["priority"], ["skip_unfinished"]]) {
+    if (names.some((name) => wanted[name] !== shown[name])) for (const name of names) merged[name] = wanted[name];
+  }
+  // The dialog of an interval has no zone.
+  if (wanted.zone && wanted.zone !== shown.zone) merged.zone = wanted.zone;
+  return merged;
+}
+
 /** @param {string} queue @param {() => void} done @param {Schedule} [old] the one that is changed */
 function defineSchedule(queue, done, old) {
   const kind = select(
@@ -92,7 +112,8 @@ function defineSchedule(queue, done, old) {
         skip_unfinished: skip !== undefined,
       };
       if (old) {
-        const saved = await send("PUT", schedulePath(old.name), { queue, zone: old.zone, must_exist: true, ...body });
+        const merged = withEdits(await get(schedulePath(old.name)), old, body);
+        const saved = await send("PUT", schedulePath(old.name), { ...merged, must_exist: true });
         return `The schedule ${old.name} is saved.${nextTimes(saved)}`;
       }
       /** @type {ChangedSchedule} */

@@ -71,6 +71,9 @@ export function warningsOf(
   ].filter(Boolean);
 }
 
+/** @param {string | null} policy */
+const compacts = (policy) => /compact/i.test(policy ?? "");
+
 /** @param {string} topic @param {Setting} setting @param {boolean} toDefault @param {() => void} done */
 function changeSetting(topic, setting, toDefault, done) {
   const { name } = setting;
@@ -84,6 +87,9 @@ function changeSetting(topic, setting, toDefault, done) {
     preview: async (values) => {
       const effect = await patch(values, true);
       const warnings = warningsOf(name, effect);
+      if (name === "cleanup.policy" && !toDefault && compacts(values.amount) && !compacts(setting.value)) {
+        warnings.push("From then on, the topic refuses messages without a key.");
+      }
       return notice(
         warnings.length > 0 ? "warn" : "plain",
         `The value changes from ${readable(name, setting.value)} to ${toDefault ? "the default" : readable(name, valueOf(values))}. `,

@@ -202,6 +202,20 @@ async function ofLostAnswers() {
     await tab.sees("There is no schedule 'nightly'.", dialog);
     assert.equal((await request("GET", "api/schedules/nightly", undefined, undefined, brokers[0])).status, 404);
   });
+
+  await step("a schedule keeps another's change in the fields that the user has not edited", async () => {
+    await kontiki("queue create ranked --priorities");
+    await kontiki("schedule create monthly --queue ranked --every 30d --value old");
+    await tab.go("schedules?queue=ranked");
+    await tab.press("Change", tab.rows.filter({ hasText: "monthly" }));
+    const others = { value: "new", priority: "high", skip_unfinished: true };
+    const body = { queue: "ranked", every: "30d", ...others };
+    assert.equal((await request("PUT", "api/schedules/monthly", body, undefined, brokers[0])).status, 200);
+    await tab.confirm("Save", { Times: "cron", "Minute, hour, day, month and weekday": "0 3 1 1 *" });
+    const answer = await request("GET", "api/schedules/monthly", undefined, undefined, brokers[0]);
+    const { cron, value, priority, skip_unfinished } = await answer.json();
+    assert.deepEqual({ cron, value, priority, skip_unfinished }, { cron: "0 3 1 1 *", ...others });
+  });
 }
 
 async function ofLetters() {
@@ -230,6 +244,17 @@ async function ofLetters() {
     await tab.confirm("Redrive");
     const { ready, dead } = await countsOf("dying");
     assert.deepEqual({ ready, dead }, { ready: 107, dead: 2 });
+  });
+
+  await step("a queue gives up its dead letters only after a warning", async () => {
+    await tab.go("queues/dying");
+    await tab.press("Change settings");
+    await tab.fill({ "Dead letters go to": "" }, dialog);
+    await tab.press("Apply", dialog);
+    await tab.sees(/leaves no dead letter\. The topic dlq.dying keeps 2 dead letters, which the queue no/, dialog);
+    assert.equal((await countsOf("dying")).dead_letters, "dlq.dying");
+    await tab.confirm("Apply");
+    await tab.sees("none: failed jobs are dropped");
   });
 }
 
@@ -307,6 +332,15 @@ async function ofGroups() {
     await dialog.getByRole("checkbox").check();
     await tab.confirm("Delete", { "Type the name of the topic": "orders" });
     assert.doesNotMatch(await kontiki("topic list"), /^orders /m);
+  });
+
+  await step("the preview of compaction says that messages need a key", async () => {
+    await tab.go("topics/plain/settings");
+    await tab.press("Change", tab.rows.filter({ has: page.getByText("cleanup.policy", { exact: true }) }));
+    await tab.fill({ Value: "compact" }, dialog);
+    await tab.press("Preview", dialog);
+    await tab.sees("From then on, the topic refuses messages without a key.", dialog);
+    await tab.press("Close", dialog);
   });
 }
 

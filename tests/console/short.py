@@ -5,7 +5,7 @@ from _console import ROOT, ConsoleTest
 from _node import HERE, run_node
 
 CONSOLE = ROOT / "src" / "console"
-BYTES_MAX = 347_000
+BYTES_MAX = 349_000
 
 
 class Short(ConsoleTest):
