@@ -53,13 +53,13 @@ class DryRuns(HttpStepsTest):
             self.assertEqual(self.http.ask("GET", f"{QUEUE}/job?id=done")[0], 200 if cancels else 404)
             self.do("queue delete jobs --force")
 
-    def test_a_purge_leaves_the_jobs_of_another_share_group(self) -> None:
+    def test_a_purge_leaves_finished_jobs_to_another_share_group(self) -> None:
         self.serve("jobs")
         self.jobs(3)
-        audit = "/queues/jobs/audit/take?max=1&wait=30s"
-        self.do("group alter audit --set share.auto.offset.reset=earliest")
+        self.settle("accept", *self.take(count=2))
+        audit = "/queues/jobs/audit/take?max=1&wait=30s&lock=10m"
         self.assertEqual(len(self.http.post(audit, {})["messages"]), 1)
-        self.assertEqual(self.do("queue purge jobs"), "cancelled 3 jobs of queue jobs\n")
+        self.assertEqual(self.do("queue purge jobs"), "cancelled 1 job of queue jobs\n")
         self.assertEqual([one["offset"] for one in self.http.post(audit, {})["messages"]], [1])
 
     def test_a_purge_that_cancels_releases_no_follower(self) -> None:

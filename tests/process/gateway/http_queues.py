@@ -68,8 +68,7 @@ class Queues(ProcessTest):
         http.produce("jobs", ["poison"])
         held, = take(http)
         locks = http.get("/api/group/locks?name=workers&topic=jobs&partition=0")["ranges"]
-        self.assertEqual(locks, [{"first": 0, "last": 0, "state": "locked", "deliveries": 1,
-                                  "member": held["receipt"].split(".")[0]}])
+        self.assertEqual(locks, [{"first": 0, "last": 0, "state": "locked", "deliveries": 1, "member": "http"}])
         tell(http, "reject", held)
         letters = "/api/topics/dlq.jobs/dead-letters"
         reason, = http.get(letters)["reasons"]

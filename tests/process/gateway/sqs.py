@@ -116,7 +116,8 @@ class OneBroker(SqsTest):
         self.wait_for_counts(url, 1, 1, 1)
         sqs.purge_queue(QueueUrl=url)
         self.wait_for_counts(url, 0, 0, 0)
-        self.assertEqual(self.do(f"consume {url.rpartition('/')[2]} --from beginning --exit-at-end"), "")
+        self.assertEqual(self.kontiki("consume", url.rpartition("/")[2], "--from", "beginning", "--exit-at-end",
+                                      "-b", self.broker.kafka), "")
         with ThreadPoolExecutor(1) as pool:
             waiting = pool.submit(self.code_of, sqs.receive_message, QueueUrl=url, WaitTimeSeconds=20)
             sqs.delete_queue(QueueUrl=url)
