@@ -193,7 +193,8 @@ class CarriedSteps(StepSites, GateTest):
         broker.kill()
         for path in broker.files():
             path.write_bytes(path.read_bytes().replace(b"<paid>", b"=paid>"))
-        self.assertIn("may have lost steps become dead letters", self.kontiki("recover", "--data", str(broker.data), "--yes"))
+        self.assertIn("may have lost steps become dead letters",
+                      self.kontiki("recover", "--data", str(broker.data), "--yes"))
         broker.start()
         broker.wait_ready()
 
