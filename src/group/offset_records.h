@@ -12,7 +12,7 @@
 
 namespace kontiki::group {
 
-// What a record is about: a group's offset in a partition or, without a topic, the group itself. It owns no text.
+// This key names a group's offset in a partition or, without a topic, the group itself. It owns no text.
 struct RecordKey {
   std::string_view group;
   std::string_view topic = {};

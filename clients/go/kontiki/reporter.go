@@ -20,7 +20,7 @@ const (
 )
 
 // reporter tells the application what its worker does. Its methods outlast the panics of the application's functions.
-// Whoever holds the process's mutex calls them only through later.
+// A caller that holds the process's mutex must pass these calls to the method later.
 type reporter struct {
 	config *WorkerConfig
 	logger *slog.Logger

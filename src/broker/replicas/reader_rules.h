@@ -1,4 +1,4 @@
-// What the readers of all partitions do alike: a PartitionReader and an OffsetsReader.
+// A PartitionReader and an OffsetsReader share these rules.
 #pragma once
 
 #include "broker/replicas/purgatory.h"
@@ -11,7 +11,7 @@ namespace kontiki::broker {
 
 class ShardContext;
 
-// What ListOffsets may ask for instead of a time.
+// ListOffsets may ask for these values instead of a time.
 namespace lookup_time {
 
 inline constexpr std::int64_t kLatest = -1;

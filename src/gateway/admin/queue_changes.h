@@ -1,4 +1,4 @@
-// What the routes that create and change queues share. Used on the gateway's thread.
+// The routes that create and change queues share these functions. They run on the gateway's thread.
 #pragma once
 
 #include "gateway/admin/handlers.h"
