@@ -30,8 +30,7 @@ std::optional<StepRefusal> mistake_in_call(const kafka::CallChildrenRequest& req
     return invalid_step(fmt::format("the name of a call needs 1 to {} bytes, and this one has {}",
                                     kStepNameBytesMax, request.name.size()));
   if (request.wait_ms < -1 || request.wait_ms > kStepWaitMsMax)
-    return invalid_step(
-        fmt::format("the call '{}' needs a timeout from 0 to 366 days", printable(request.name)));
+    return invalid_step("its timeout must be from 0 to 366 days");
   if (request.children.size() > kCallChildrenMax)
     return StepRefusal{
         ErrorCode::kMessageTooLarge,

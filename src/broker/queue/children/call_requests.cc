@@ -31,20 +31,19 @@ partition::Call call_asked_by(const kafka::CallChildrenRequest& request) {
 }
 
 kafka::CallChildrenResponse refusal_of_changed_call(const partition::Call& asked, std::size_t saved) {
-  return {ErrorCode::kDuplicateResource,
-          fmt::format(
-              "the job has made the call '{}' with {} children, and now names {}: make the same call in "
-              "each delivery, or give it another name",
-              printable(asked.name), saved,
-              saved == asked.children.size() ? "other queues" : fmt::format("{}", asked.children.size()))};
-}
-
-kafka::CallChildrenResponse refusal_of_contents(const std::string& name, CallMismatch mismatch) {
   return {
       ErrorCode::kDuplicateResource,
       fmt::format(
-          "the call '{}' {}: make the list of children in a step, so that each delivery gets the same",
-          printable(name),
+          "the job has made this call with {} children, and now names {}: make the same call in "
+          "each delivery, or give it another name",
+          saved, saved == asked.children.size() ? "other queues" : fmt::format("{}", asked.children.size()))};
+}
+
+kafka::CallChildrenResponse refusal_of_contents(CallMismatch mismatch) {
+  return {
+      ErrorCode::kDuplicateResource,
+      fmt::format(
+          "it {}: make the list of children in a step, so that each delivery gets the same",
           mismatch == CallMismatch::kOtherCount ? "had another number of children before"
           : mismatch == CallMismatch::kOtherChildren
               ? "had other children before"
@@ -119,7 +118,7 @@ void CallRequests::call_now(kafka::CallChildrenRequest request, const ReadSteps&
                      "another name",
                      printable(step.name))});
   auto indexes = indexes_of_saved_children(step, request);
-  if (!indexes) return done(refusal_of_contents(step.name, indexes.error()));
+  if (!indexes) return done(refusal_of_contents(indexes.error()));
   if (!indexes->empty()) {
     auto given = std::exchange(request.children, {});
     for (const std::int32_t index : *indexes)
