@@ -55,7 +55,7 @@ std::span<const TopicConfig> settings_of_queues() {
        .default_value = "false",
        .documentation =
            "Whether retention keeps the records that a share group has not finished, "
-           "and open dead letters. The default of a dead-letter topic is true. It takes nothing while the topic has no group."},
+           "and open dead letters. The default of a dead-letter topic is true. If it is true and the topic has no share group, retention deletes nothing."},
       {.name = kKeepsUnfinishedForNow,
        .type = ConfigType::kBoolean,
        .default_value = "false",
