@@ -31,6 +31,13 @@ void PartitionReader::wake() {
   if (!purgatory_->empty()) wake_waiters(shard(), purgatory());
 }
 
+bool PartitionReader::wake_one_of_several() {
+  if (purgatory_->size() < 2) return false;
+  const FetchWaiter first = purgatory().take_at(shard().prng().below(purgatory_->size()));
+  shard().wake_fetches(first.shard, {first.fetch});
+  return true;
+}
+
 void PartitionReader::role_changed() {
   partition_log().role_changed();
   if (rare_ == nullptr) return;

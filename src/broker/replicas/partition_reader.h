@@ -91,6 +91,8 @@ class PartitionReader {
 
   // There is more to read, or the answer has changed: the requests that wait look again.
   void wake();
+  // Wakes one waiting request, which it picks at random. False: fewer than two wait, and it has woken none.
+  bool wake_one_of_several();
   // The reader forgets the results that it has from the time of another leader.
   void role_changed();
   // Gives back memory that is not in use.

@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <set>
 #include <utility>
 #include <vector>
@@ -25,6 +26,10 @@ class Purgatory {
   void remove(const FetchWaiter& waiter) { waiters_.erase(waiter); }
   // Everyone waiting, who from now on is not; by shard.
   std::set<FetchWaiter> take() { return std::exchange(waiters_, {}); }
+  // Removes the waiter at this place, which is below size().
+  FetchWaiter take_at(std::size_t place) {
+    return waiters_.extract(std::next(waiters_.begin(), static_cast<std::ptrdiff_t>(place))).value();
+  }
   bool empty() const { return waiters_.empty(); }
   std::size_t size() const { return waiters_.size(); }
 

@@ -6,7 +6,9 @@
 
 #include <gmock/gmock.h>
 
+#include <memory>
 #include <set>
+#include <utility>
 
 namespace kontiki::broker {
 namespace {
@@ -63,6 +65,60 @@ TEST_F(TakeWithVerdictsTest, TheTakeSeesTheVerdicts) {
   held.ms = 0;
   const auto request = request_with({held});
   EXPECT_EQ(verdict_on(request, world.client(leader()).call(request, 0)).delivery_count, 2);
+}
+
+TEST_F(TakeWithVerdictsTest, AJobThatWasPutOffReachesEachOfTheWaitingWorkers) {
+  produce(1);
+  Sent held = take();
+  std::vector<std::unique_ptr<TestClient>> workers;
+  for (int i = 0; i < 3; ++i)
+    workers.push_back(std::make_unique<TestClient>(world.sim(), World::name(leader()), 9092));
+  std::set<std::size_t> served;
+  for (int round = 0; round < 40; ++round) {
+    held.kind = static_cast<std::int8_t>(share::VerdictKind::kGiveBack);
+    held.ms = 500;
+    ASSERT_TRUE(workers[0]->call(request_with({held}), 0).partitions.empty());
+    std::vector<std::pair<kafka::TakeJobsRequest, std::int32_t>> takes;
+    for (const auto& worker : workers) {
+      auto request = request_with({});
+      request.max_wait_ms = 1000;
+      takes.emplace_back(request, worker->send(request, 0));
+      world.sim().run_for(kSecond / 20);  // so the takes wait in the same order in each round
+    }
+    std::size_t jobs = 0;
+    for (std::size_t i = 0; i < workers.size(); ++i) {
+      const auto response = workers[i]->receive<kafka::TakeJobsRequest>(takes[i].second, 0);
+      if (response.partitions.empty()) continue;
+      held = verdict_on(takes[i].first, response);
+      served.insert(i);
+      ++jobs;
+    }
+    ASSERT_EQ(jobs, 1);
+  }
+  EXPECT_EQ(served.size(), workers.size());
+}
+
+TEST_F(TakeWithVerdictsTest, AJobThatWasPutOffComesSoonAlthoughOtherGroupsWaitToo) {
+  produce(1);
+  Sent held = take();
+  auto other = request_with({});
+  other.group_id = "other";
+  other.lock_ms = 600'000;
+  other.max_wait_ms = 1000;
+  TestClient neighbour(world.sim(), World::name(leader()), 9092);
+  neighbour.call(other, 0);
+  TestClient worker(world.sim(), World::name(leader()), 9092);
+  for (int round = 0; round < 10; ++round) {
+    const auto sent = neighbour.send(other, 0);
+    held.kind = static_cast<std::int8_t>(share::VerdictKind::kGiveBack);
+    held.ms = 200;
+    auto request = request_with({held});
+    request.max_wait_ms = 5000;
+    const auto before = world.sim().now_us();
+    held = verdict_on(request, worker.call(request, 0));
+    EXPECT_LT(world.sim().now_us() - before, 2 * kSecond / 5);
+    EXPECT_TRUE(neighbour.receive<kafka::TakeJobsRequest>(sent, 0).partitions.empty());
+  }
 }
 
 TEST_F(TakeWithVerdictsTest, AVerdictIsNotAnsweredBeforeItsCommit) {

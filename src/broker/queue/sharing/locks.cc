@@ -93,7 +93,9 @@ void Locks::expire() {
     if (const share::MayBeLost may_be_lost = journal_.lost_tries_of(group))
       parts = share::with_spare_tries(parts, window, may_be_lost, rules);
     journal_.note_lost_locks(group, parts, "the lock ended");
-    give_back(group, std::move(parts));
+    share::Change change{.group = group, .start = {}, .lock = {}, .parts = std::move(parts)};
+    take_on(change);
+    log_.propose_expired(std::move(change));
     shard_.metrics().share.locks_expired += static_cast<std::uint64_t>(locked - window.acquired_records());
   }
   is_due() ? expiry_.within(ShareLog::kRetryMs) : arm();

@@ -15,6 +15,7 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr std::size_t kDeferredMax = 100'000;
+constexpr std::int64_t kHeadStartMs = 10;  // in which the gateway of another broker can send a take
 
 // True if the change may make records available to other members.
 bool gives_back(const share::Change& change) {
@@ -30,7 +31,8 @@ ShareLog::ShareLog(ShardContext& shard, PartitionHost& host, Events events)
       host_(host),
       events_(std::move(events)),
       leader_(host.partition().share_groups(), now_ms()),
-      retry_(shard.deadlines(), [this] { retry(); }) {}
+      retry_(shard.deadlines(), [this] { retry(); }),
+      wake_others_(shard.deadlines(), [this] { host_.wake(); }) {}
 
 void ShareLog::close() {
   lifetime_.reset();
@@ -141,6 +143,12 @@ bool ShareLog::propose_staged(share::Change change) {
   return true;
 }
 
+void ShareLog::propose_expired(share::Change change) {
+  if (change.is_empty()) return;
+  Slice command = partition::encode(change);
+  append(std::move(command), {.change = std::move(change), .gives_head_start = true});
+}
+
 void ShareLog::append_change(share::Change staged, ShareCommitted done) {
   Slice command = partition::encode(staged);
   append(std::move(command), {std::move(staged), std::move(done)});
@@ -182,13 +190,22 @@ bool ShareLog::applied(const EntryHeader& header) {
       events_.deadlines_changed();
       note_dropped(shard_, host_.name(), done.change);
       share::JobIndex* index = leader_.index(done.change.group);
-      has_news |= gives_back(done.change) || (index != nullptr && index->take_news());
+      const bool has_records = gives_back(done.change) || (index != nullptr && index->take_news());
+      has_news |= has_records && !(done.gives_head_start && give_head_start());
     }
     done.done(is_ours ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower);
   }
   // This task comes before the one in which producers take the room.
   if (!deferred_.empty() && !after_apply_.is_set()) shard_.executor().post(after_apply_.set());
   return has_news;
+}
+
+// If all requests were woken at once, the worker that is nearest to the leader would get a job again and again. It may be
+// the one that cannot run the job.
+bool ShareLog::give_head_start() {
+  if (!host_.reader().wake_one_of_several()) return false;
+  wake_others_.within(kHeadStartMs);
+  return true;
 }
 
 void ShareLog::when_committed(ShareCommitted done) {

@@ -83,6 +83,8 @@ class ShareLog {
   // For a decision in several steps. The same task must give the sum of its steps to propose_staged() or settle().
   void stage(const share::Change& change) { leader_.proposed(change, now_ms()); }
   bool propose_staged(share::Change change);  // false: it is empty
+  // The staged change ends locks or back-offs. One of the waiting requests gets a head start for its records.
+  void propose_expired(share::Change change);
   // `done` runs when all that the answer rests on is committed, even if the staged change is empty.
   void settle(share::Change change, ShareCommitted done);
   void when_committed(ShareCommitted done);  // all that is proposed now
@@ -102,11 +104,13 @@ class ShareLog {
     ShareCommitted done = nullptr;
     Index index{0};
     Term term{0};
+    bool gives_head_start = false;
   };
 
   std::int64_t now_ms() const;
   void append_change(share::Change staged, ShareCommitted done);
   void append(Slice command, Proposed proposed);
+  bool give_head_start();  // false: no request has got one, so all may be woken now
   void run_deferred();
   void retry();
 
@@ -127,6 +131,7 @@ class ShareLog {
   std::shared_ptr<void> lifetime_ = std::make_shared<bool>();
   WakeUp after_apply_{[this] { run_deferred(); }};
   Timer retry_;
+  Timer wake_others_;  // ends a head start
 };
 
 }  // namespace kontiki::broker
