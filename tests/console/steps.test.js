@@ -101,7 +101,7 @@ async function sendSignal(tab) {
   assert.equal((await woken.read()).at(-1)?.state, "done");
 
   await woken.wait({ kind: "sleep", name: "again", time: "30d" });
-  await tab.polls(stepsIn(tab).getByText("waiting"));
+  await tab.polls(stepsIn(tab).getByRole("listitem").filter({ hasText: "again" }).getByText("waiting"));
   await tab.page.route("**/jobs/run", async (route) => {
     // The job goes on to wait for a signal while the click is under way.
     await post("api/queues/orders/jobs/run", { ids: ["order-18"] });
@@ -126,6 +126,8 @@ async function findFailedChild(tab) {
   await page.save("rotate", 90);
   await page.call("tags", "models", 1);
   await tab.go("queues/documents/job?id=invoice-4");
+  // Until its report has reached the parent, the first child has a button "Details" too.
+  await tab.polls(stepsIn(tab).getByText("Total: 42 EUR"));
   await tab.press("Details");
   await tab.sees("in models", stepsIn(tab));
   await picture(tab, "running-pipeline");

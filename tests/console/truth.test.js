@@ -108,6 +108,8 @@ await step("the day and the week show the first adds of a queue", async () => {
 await step("Back returns to the page of a list", async () => {
   const jobs = region("Jobs");
   await tab.go("queues/fresh?state=ready");
+  // The page before stays until this one has begun, and has a button "Next" too.
+  await page.getByRole("figure", { name: "Jobs per second" }).waitFor();
   await tab.press("Next", jobs);
   await tab.sees("Page 2", jobs);
   await jobs.getByText("fresh-0", { exact: true }).waitFor({ state: "detached" });
@@ -120,7 +122,7 @@ await step("Back returns to the page of a list", async () => {
 
   await kontiki("topic create wide -p 101 -r 1");
   await tab.go("topics/wide/partitions");
-  await tab.polls(buttons("Next"));
+  await tab.polls(page.getByText("1 to 100 of 101"));
   await tab.press("Next");
   await tab.sees("101 to 101 of 101");
   await tab.follow("100");

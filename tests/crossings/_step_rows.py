@@ -91,6 +91,8 @@ class Steps(WithSteps):
             assert stem not in self.saved, f"the committed step of {stem} runs again"
             self.act(job, "save", name="charge", value=f"{stem} is paid")
             self.saved.add(stem)
+            # If the wait gets no room, the same delivery is handled again.
+            job["steps"] = [*steps.values(), {"name": "charge", "value": f"{stem} is paid"}]
         pause = steps.get("pause", {})
         if pause.get("state") == "done":
             assert stem not in self.needs_signal or pause["value"] == f"{stem} may go", f"{stem} has got {pause}"
