@@ -62,7 +62,7 @@ export async function aLargerFlowStopsAtItsFirstFailure() {
     const { through, requests } = await watched((sent) => sent.some(({ value }) => value.includes("bad")) && "refuse");
     const adding = through.addFlow([jobs(1200), jobs(1, "bad"), jobs(6000)], { onFailure: { name: "undo" } });
     await assert.rejects(adding, { status: 403, message: /^The first 1000 jobs are stored/ });
-    assert.deepEqual([sizes(requests), await written()], [[1000, 1000], 1000]);
+    assert.deepEqual([distinct(requests).length, requests[0].length, await written()], [2, 1000, 1000]);
 }
 
 export async function aLostAnswerStoresNothingTwice() {
@@ -74,6 +74,7 @@ export async function aLostAnswerStoresNothingTwice() {
 
 export async function aRefusedAddOfAnotherCallerSplitsNoFlow() {
     const { through, requests } = await watched();
+    await queue.ensure({ priorities: false });
     const calls = numbers(40).map((number) =>
         number % 7 === 3 ? through.add("job", null, { priority: "high" }) : through.addFlow([jobs(3), ...jobs(1)]),
     );
@@ -107,7 +108,7 @@ export async function aFollowerDoesNotOvertakeTheAddOfItsMember() {
 }
 
 export async function listsHaveFilters() {
-    await queue.ensure({ batches: true });
+    await queue.ensure({ batches: true, results_ms: 0 });
     const [first, second, third] = ["first", "second", "third"].map((id) => ({ name: "job", id }));
     await queue.addFlow([first, second, third], { name: "a&b" });
     const ids = async (filter, state = "unfinished") => {

@@ -21,10 +21,11 @@ def name_for(scene, name):
 
 
 def a_result_is_stored_or_explained(scene):
-    queue = queue_of(scene)
+    queue = queue_of(scene, results_ms=0)
     worker = scene.worker()
     name = name_for(scene, "answer")
-    same(queue.wait(queue.add(name, "object")), None)
+    scene.test.assertRaisesRegex(kontiki.KontikiError, "its results_ms was 0", queue.wait, queue.add(name, "object"))
+    same(queue.wait(queue.add(name, None)), None)
     same(worker.events("error"), [])
     queue.ensure(results_ms=3_600_000)
     for value in ({"url": "ü"}, "", 0, False, None, "x" * (RESULT_BYTES - 2)):
