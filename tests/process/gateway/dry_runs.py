@@ -2,6 +2,7 @@
 import os
 import pty
 import subprocess
+import time
 import unittest
 
 from _cluster import HANG_SECONDS, KONTIKI, die_with_parent
@@ -9,12 +10,22 @@ from _http_steps import HttpStepsTest, Json
 
 QUEUE = "/api/queues/jobs"
 LETTERS = "/api/topics/dlq.jobs/dead-letters"
+SWEEP_SECONDS = 10  # then a request ends with a cursor
 
 
 class DryRuns(HttpStepsTest):
     def jobs(self, count: int, **fields: str) -> None:
         for first in range(0, count, 1000):
             self.http.post("/queues/jobs/add", {"jobs": [{"value": "v", **fields}] * min(count - first, 1000)})
+
+    def cancel_all(self, body: Json) -> Json:
+        """On a slow disk the sweep takes several requests, and their figures are added up."""
+        began = time.monotonic()
+        answer: Json = self.http.post(f"{QUEUE}/jobs/cancel-all", body)
+        if answer["cursor"] is None or time.monotonic() - began < SWEEP_SECONDS:
+            return answer
+        rest = self.cancel_all({**body, "cursor": answer["cursor"]})
+        return {**rest, "found": answer["found"] + rest["found"], "count": answer["count"] + rest["count"]}
 
     def test_a_sweep_keeps_to_its_ranges(self) -> None:
         self.serve("jobs -p 3")
@@ -27,7 +38,7 @@ class DryRuns(HttpStepsTest):
         self.assertEqual([(one["found"], one["count"]) for one in (first, rest)], [(10_000, 0), (1000, 0)])
         self.jobs(4, key="acme")
         for part, count in (rest, 1000), (rest, 0), (first, 10_000):
-            self.assertEqual(self.http.post(f"{QUEUE}/jobs/cancel-all", {**sweep, "ranges": part["ranges"]}),
+            self.assertEqual(self.cancel_all({**sweep, "ranges": part["ranges"]}),
                              {"found": count, "count": count, "cursor": None})
         for ranges in None, [], [{"partition": 0, "first": 2, "last": 1}]:
             self.assertEqual(self.http.ask("POST", f"{QUEUE}/jobs/cancel-all", {**sweep, "ranges": ranges})[0], 400)

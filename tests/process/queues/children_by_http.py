@@ -90,7 +90,8 @@ class Children(HttpStepsTest):
         self.assertEqual([self.counts(queue, "dead") for queue in ("parts", "expired")], [[0], [0]])
 
     def test_a_timeout_cancels_the_unfinished_children(self) -> None:
-        self.call_and_wait(self.parent("jobs", "parts"), "all", parts("slow"), timeout="1s")
+        # A call that times out before its own commit adds no child.
+        self.call_and_wait(self.parent("jobs", "parts"), "all", parts("slow"), timeout="10s")
         step, = self.steps(*self.take())
         self.assertEqual((step["state"], step["children"][0]["cause"]), ("failed", "timeout"))
         wait_until("the child is cancelled", lambda: self.show("slow", "parts")["outcome"] == "cancelled", HANG_SECONDS)

@@ -38,18 +38,20 @@ class LongSleeps(StepSites):
         self.wait_for("jobs", job, "sleep", "nap", time="30d")
 
     def secrets(self, *names: str) -> set[str]:
-        with suppress(FileNotFoundError):
-            contents = [path.read_bytes() for path in self.first.files()]
-            return {name for name in names if any(f"secret of {name}".encode() in one for one in contents)}
-        return set(names)
+        def read_all() -> list[bytes]:
+            with suppress(FileNotFoundError):
+                return [path.read_bytes() for path in self.first.files()]
+            return []
+        contents = self.eventually("no file goes while all are read", read_all)
+        return {name for name in names if any(f"secret of {name}".encode() in one for one in contents)}
 
     def await_erasure(self, gone: set[str], kept: set[str]) -> None:
-        """The guarantee is a day and an hour, beside waiting jobs."""
+        """The guarantee is a day and an hour, beside waiting jobs. Short steps leave time for a slow disk."""
         self.clock.step(11 * MINUTE, DAY)
-        for _ in range(12):
+        for _ in range(33):
             if not self.secrets(*gone):
                 break
-            self.clock.step(11 * MINUTE)
+            self.clock.step(4 * MINUTE)
         self.assertEqual(self.secrets(*gone, *kept), kept)
 
     def replay(self, until_ms: int) -> None:

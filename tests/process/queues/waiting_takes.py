@@ -32,6 +32,12 @@ class WaitingTakes(JobCalls, CommandTest):
         time.sleep(PAUSE_SECONDS)
         return connection
 
+    def begin_wait(self, http: Http) -> HTTPConnection:
+        """The count asks the leader several times. When its answer comes, the earlier take has been there."""
+        connection = self.send_take(http)
+        http.get("/api/queues/jobs")
+        return connection
+
     def assert_next_job_is_untouched(self) -> None:
         self.add("next")
         self.assertEqual([(job["value"], job["delivery_count"]) for job in self.take()], [("next", 1)])
@@ -53,7 +59,7 @@ class WaitingTakes(JobCalls, CommandTest):
 
     def test_takes_are_served_in_the_order_of_their_arrival(self) -> None:
         self.start(self.one_broker("--shards", "1"))
-        connections = [self.send_take(self.http) for _ in range(4)]
+        connections = [self.begin_wait(self.http) for _ in range(4)]
         connections.pop(0).close()
         for number, connection in enumerate(connections):
             time.sleep(PAUSE_SECONDS)
@@ -65,7 +71,7 @@ class WaitingTakes(JobCalls, CommandTest):
         self.start(*brokers)
         leader = self.leader_of(brokers, "jobs")
         stopping = next(broker for broker in brokers if broker is not leader)
-        connection = self.send_take(Http(stopping))
+        connection = self.begin_wait(Http(stopping))
         stopping.stop()
         self.assertEqual(connection.getresponse().status, 503)
         self.assertNotIn("did not end in time", stopping.log_text())
