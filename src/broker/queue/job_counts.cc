@@ -9,6 +9,7 @@
 #include "kafka/dead_letter.h"
 #include "metadata/queues.h"
 #include "metadata/subscriptions.h"
+#include "partition/children/failed_children.h"
 
 #include <algorithm>
 
@@ -102,6 +103,7 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
     count_begun(*window, host.share_start(group), counts);
   counts.ready = unfinished_offsets(host, group) - counts.locked - counts.backing_off - counts.given_up -
                  counts.accepted;
+  counts.given_up -= partition::count_failed_children(host.partition(), group, host.share_start(group));
   ShareHost* share = host.share();
   if (share == nullptr) return counts;
   share::Backlog backlog = share->backlog(group);

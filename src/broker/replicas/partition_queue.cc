@@ -4,6 +4,7 @@
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
 #include "model/copied_batch.h"
+#include "partition/children/failed_children.h"
 
 #include <algorithm>
 #include <utility>
@@ -61,7 +62,8 @@ void PartitionHost::count(ShareMetrics& metrics) const {
     metrics.backing_off += static_cast<std::uint64_t>(window.backing_off_records());
     for (const auto& [index, page] : window.parked().pages())
       if (page.wait == share::Wait::kBackOff) metrics.backing_off += page.summary.rows;
-    metrics.dead_letters_pending += static_cast<std::uint64_t>(window.archiving_records());
+    metrics.dead_letters_pending += static_cast<std::uint64_t>(
+        window.archiving_records() - partition::count_failed_children(partition_, group, window.start()));
     metrics.results_pending += static_cast<std::uint64_t>(window.result_records());
   }
   const partition::Uniqueness& ids = partition_.uniqueness();

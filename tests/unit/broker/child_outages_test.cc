@@ -1,6 +1,7 @@
 // No parent and no child waits for ever, whatever is lost between their partitions.
 
 #include "children_fixture.h"
+#include "kafka/messages/describe_share_records.h"
 
 namespace kontiki::broker {
 namespace {
@@ -121,6 +122,22 @@ TEST_F(ChildOutagesTest, ChildrenBecomeOrdinaryJobsIfTheirParentsQueueIsGone) {
   run(2);
   EXPECT_THAT(moved(), ElementsAre(testing::HasSubstr("reason=early"), testing::HasSubstr("reason=late")));
   EXPECT_EQ(unfinished_in(first), 0);
+}
+
+TEST_F(ChildOutagesTest, AFailedChildIsNotCountedAsDeadWhileItsParentDoesNotAnswer) {
+  set_topic("queue.dead.letters", kOut, "c");
+  call(new_parent(), Children(1));
+  delete_queue("t");
+  reject(job_of(first), "early");
+  run(5);
+  ASSERT_EQ(state_of(first).children().archiving(), 1);
+  const auto answer = ask_at(first, kafka::DescribeShareRecordsRequest{"c", {{"c", {0}}}});
+  EXPECT_EQ(answer.topics.at(0).partitions.at(0).dead_letters_pending, 0);
+  const JobCounts counts = count_jobs(host_of(first), "c", 0);
+  EXPECT_EQ(std::pair(counts.given_up, counts.ready), std::pair(0L, 0L));
+  ShareMetrics metrics;
+  host_of(first).count(metrics);
+  EXPECT_EQ(metrics.dead_letters_pending, 0);
 }
 
 TEST_F(ChildOutagesTest, ParentsWithoutALeaderHoldUpTheChildrensQueueAndLoseNothing) {

@@ -12,6 +12,7 @@
 #include "broker/queue/steps/step_facts.h"
 #include "broker/replicas/partition_host.h"
 #include "metadata/subscriptions.h"
+#include "partition/children/failed_children.h"
 #include "share/open_offsets.h"
 
 #include <algorithm>
@@ -76,6 +77,7 @@ void describe_window(PartitionHost& host, const std::string& group, std::size_t 
                               range.deliveries, shown_member(range.holder.get()),
                               host.share()->locks().ends_in_ms(group, first)});
   }
+  shown.dead_letters_pending -= partition::count_failed_children(host.partition(), group, progress->start);
 }
 
 void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t wall_ms, bool shows_keys,
