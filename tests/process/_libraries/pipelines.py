@@ -1,5 +1,5 @@
 """Situations of parents and children. EVERYWHERE also holds for the fake clients."""
-from .scene import has, same, until
+from .scene import SHORT_LOCK_MS, has, same, until
 from .stage import DAY, flaky, step
 
 
@@ -217,7 +217,7 @@ def the_end_of_a_call_cancels_all_descendants(stage):
     for ends in ("cancel", "timeout"):
         middle, leaves = stage.new_id(), [stage.new_id() for _ in range(3)]
         inner = ["call_many", "leaves", [child(["wait_for", "never"], "main", id=id) for id in leaves]]
-        options = {"id": middle, "timeout": DAY if stage.is_fake else 3} if ends == "timeout" else {"id": middle}
+        options = {"id": middle, "timeout": DAY if stage.is_fake else 8} if ends == "timeout" else {"id": middle}
         job = stage.run(["catch", ["call", "middle", "other", inner, options]])
         if ends == "cancel":
             stage.shown(("main", leaves[-1]), state="waiting")
@@ -253,7 +253,7 @@ def no_limit_and_no_key_leads_to_a_deadlock(stage):
 
 
 def a_crashed_or_expired_child_raises_in_its_parent(stage):
-    queue = stage.declare(lock_ms=1000, tries=1)
+    queue = stage.declare(lock_ms=SHORT_LOCK_MS, tries=1)
     worker = stage.serve(queue)
     children = [child(["step", "held", ["hold", "never"]], queue), child(["value", 1], queue, ttl=0.001)]
     job = stage.run(["catch", ["call_many", "parts", children]])

@@ -50,9 +50,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         if isinstance(fate, bytes):
             self.close_connection = True
-            for first in range(0, len(fate), 3):
-                self.wfile.write(fate[first:first + 3])
+            # On a slow machine the rest comes in one piece, because a first attempt has only a second.
+            rest, ends = fate, time.monotonic() + 0.2
+            while len(rest) > 3 and time.monotonic() < ends:
+                self.wfile.write(rest[:3])
+                rest = rest[3:]
                 time.sleep(0.002)
+            self.wfile.write(rest)
             return
         status, text = fate, b"<html>refused</html>"
         path = re.sub("library=[^&]*", "library=99.0.0", self.path) if fate == LATER_LIBRARY else self.path

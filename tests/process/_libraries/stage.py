@@ -5,6 +5,8 @@ import os
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
+from _cluster import HANG_SECONDS, wait_until
+
 from . import compile_go
 from .scene import LONG_LOCK_MS, Application, Scene, has, is_go, same, until
 
@@ -113,7 +115,8 @@ class Stage(Scene):
         def find():
             found = self.ask("get", job[1], queue=job[0])
             return (found["state"] == "finished" or found["letter"]) and found
-        return until(f"{job} has ended", find)
+        # The deepest pipeline needs more than 100 flushes in a row.
+        return wait_until(f"{job} has ended", find, 3 * HANG_SECONDS, every=0.1)
 
     def result(self, job):
         has(found := self.ended(job), outcome="accepted")

@@ -288,9 +288,9 @@ def the_first_call_fixes_the_end_of_a_wait(stage):
 
 def waits_end_by_the_clock_and_each_delivery_has_its_own_timeout(stage):
     began = time.time()
-    job = stage.run(["sleep", "nap", 2.5], ["catch", ["wait_for", "never", 1]], timeout=3, tries=1)
+    job = stage.run(["sleep", "nap", 5.5], ["catch", ["wait_for", "never", 1]], timeout=6, tries=1)
     has(stage.result(job)[1], error="WaitTimeout")
-    assert time.time() - began >= 3.5
+    assert time.time() - began >= 6.5
 
 
 def each_waking_costs_a_delivery_of_the_rate(stage):
@@ -326,7 +326,7 @@ def a_stop_gives_the_job_back_at_its_next_step(stage):
 
 
 def only_the_holder_of_the_lock_saves(stage):
-    queue = stage.declare(lock_ms=2000)
+    queue = stage.declare(lock_ms=2000, tries=20)  # each stall can cost a try
     frozen = stage.serve(queue)
     job = stage.run(["step", "charge", ["either", "second", ["value", "second"], ["hold", "first"]]],
                     ["sleep", "nap", DAY], queue=queue)

@@ -18,7 +18,8 @@ class PipelineExample(NodeTest):
         shutil.copytree(EXAMPLE, self.folder, dirs_exist_ok=True)
         link_typescript(self.folder)
         urls = [f"http://{broker.http}" for broker in brokers]
-        variables = {**WITH_PYTHON_LIBRARY, "KONTIKI_URL": ",".join(urls)}
+        # Without a buffer, print writes each word by itself, and the lines of two threads mix.
+        variables = {**WITH_PYTHON_LIBRARY, "KONTIKI_URL": ",".join(urls), "PYTHONUNBUFFERED": ""}
         commands = iter(re.findall(r"^    (.*)", Path(EXAMPLE, "README.md").read_text(), re.M))
 
         def run_next():

@@ -68,7 +68,7 @@ def uncaught():
 
 @receiver(task_finished)
 def tell(task_result, **_):
-    print("finished", task_result.task.name, task_result.status, flush=True)
+    print(f"finished {task_result.task.name} {task_result.status!s}\\n", end="", flush=True)  # in one write
 """
 ENQUEUE = """
 from kontiki import JobFailed

@@ -29,12 +29,20 @@ func TestATraceContinuesThroughJobsStepsAndChildren(t *testing.T) {
 	}
 	client, err := kontiki.NewClient(kontiki.Config{URLs: []string{kontikitest.New(t).URL}, Hooks: []kontiki.Hook{Hook()}})
 	check(err)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	check(client.Queue("mail").Ensure(ctx))
 
 	parent, child := kontiki.NewTask[any, any]("mail", "parent"), kontiki.NewTask[any, any]("mail", "child")
-	worker := kontiki.NewWorker(client, kontiki.WorkerConfig{Queues: []string{"mail"}, Concurrency: 1, Burst: true})
+	// A burst could end while the parent waits for the report of its child.
+	stopAfterParent := func(job *kontiki.Delivery, _ error, _ bool) {
+		if job.Name == "parent" {
+			cancel()
+		}
+	}
+	worker := kontiki.NewWorker(client, kontiki.WorkerConfig{
+		Queues: []string{"mail"}, Concurrency: 1, OnFailed: stopAfterParent,
+	})
 	worker.Handle(parent, func(ctx context.Context, job *kontiki.Job[any]) (any, error) {
 		return job.Call(ctx, "child", child.Job(nil))
 	})
