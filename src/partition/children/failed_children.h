@@ -10,8 +10,7 @@
 namespace kontiki::partition {
 
 // Counts such children of the group from the offset `start` on.
-inline std::int64_t count_failed_children(const Partition& state, std::string_view group,
-                                          Offset start) {
+inline std::int64_t count_failed_children(const Partition& state, std::string_view group, Offset start) {
   const share::Window* window = state.share_groups().find(group);
   if (window == nullptr || window->archiving_records() == 0 || group != state.children().group()) return 0;
   std::int64_t count = 0;

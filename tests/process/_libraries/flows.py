@@ -318,8 +318,7 @@ def a_flow_is_one_request_and_a_lost_answer_stores_it_once(flows):
 
 def a_large_flow_can_only_lack_its_end(flows):
     proxy = flows.through_proxy(timeout=8)
-    # The three later requests are checked first.
-    proxy.fate = lambda path: 503 if "/add" in path and len(proxy.seen("/add")) >= 5 else None
+    proxy.fate_by_body = lambda body: 503 if re.search(b'"id": ?"c"', body) and b"dry_run" not in body else None
     members = [job(id, "x" * 500_000) for id in "abcd"]
     flows.refuses("first 2 jobs are stored", "add_flow", [members, job("z")], on_failure=job("undo"), name="f")
     bodies = [json.loads(request.body) for request in proxy.seen("/add")]
@@ -327,7 +326,7 @@ def a_large_flow_can_only_lack_its_end(flows):
     flows.counts("f/1", unfinished=2)
     same(flows.batch("f/2"), None)
 
-    proxy.fate = lambda path: None
+    proxy.fate_by_body = lambda body: None
     flow = flows.add_flow([members, job("z")], name="g")
     same([one["offset"] for one in flow["jobs"]], list(range(2, 7)))
     flows.runs("a b a b c d", "z")

@@ -51,7 +51,8 @@ def one_redrive_repeats_the_failed_calls_of_all_threads(stage):
     # The step keeps the handler from unwinding until all threads have called.
     held = ["step", "held", ["each", ["unlatch", "held"], ["hold", "called"]]]
     calls = [["each", ["hold", "held"], ["call", name, "idle", step(name)]] for name in "abc"]
-    job = stage.run(["together", held, *calls])
+    # A call that begins after the handler has seen an error counts as a fallback. So the handler looks late.
+    job = stage.run(["together", ["pause", 3], held, *calls])
     await_idle_children(stage, 3)
     stage.open("called")
     stage.shown(job, state="waiting")

@@ -25,6 +25,7 @@ class Proxy(http.server.ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.broker = Http(broker)
         self.fate = lambda path: None
+        self.fate_by_body = lambda body: None
         self.requests = []
         threading.Thread(target=self.serve_forever, args=(0.1,), daemon=True).start()
 
@@ -42,7 +43,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        fate = self.server.fate(self.path)
+        fate = self.server.fate_by_body(body) or self.server.fate(self.path)
         self.server.requests.append(Seen(time.monotonic(), self.path, body, fate))
         self.close_connection = fate in (SILENCE, CUT_ANSWER)
         if fate == SILENCE:

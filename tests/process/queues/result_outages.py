@@ -66,7 +66,7 @@ class ResultOutages(ResultTest):
         self.finish("a", "b", result=lambda _: "of the first queue")
         self.stored(2)
         self.do("topic delete --force q")
-        self.do("queue create q")
+        self.do("queue create q --results 0s")
         self.finish("a")
         self.do("queue alter q --results 1h")
         self.assertIsNone(self.job("a")["result"])
