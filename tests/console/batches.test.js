@@ -72,7 +72,7 @@ async function turnOn() {
   assert.equal(await tab.dialog.getByLabel("Batch").count(), 0);
   await tab.press("Close");
   assert.equal(await page.locator(".counts a", { hasText: "Batches" }).count(), 0);
-  await tab.follow("off until a job asks");
+  await tab.follow("off");
   await tab.sees("Batches are off");
   await tab.press("Change settings");
   await tab.dialog.getByLabel("Jobs may join batches").check();
