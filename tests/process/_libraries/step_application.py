@@ -11,6 +11,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import NamedTuple
 
 import kontiki
 from kontiki.testing import FakeClient
@@ -19,10 +20,18 @@ WAY, PLAN = sys.argv[1], json.loads(sys.argv[2])
 IS_ASYNC = WAY.endswith("asyncio")
 
 
+class Answer(NamedTuple):
+    code: int
+
+
 class Declined(Exception):
+    """Like the errors of aiohttp, it makes its message from an object that JSON cannot hold."""
+
     def __init__(self, *, code):
-        super().__init__(f"declined with {code}")
-        self.code = code
+        self.code, self.answer = code, Answer(code)
+
+    def __str__(self):
+        return f"declined with {self.answer.code}"
 
 
 def say(event, **fields):

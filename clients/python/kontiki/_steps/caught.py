@@ -4,6 +4,7 @@ import math
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import cache
 from types import SimpleNamespace
 from typing import Any
 
@@ -53,10 +54,15 @@ class CaughtErrors:
         return [{"kind": "step", "name": name} for name, own in self._saved.copy().items() if id(own) in causes]
 
 
-def _described(error: Exception) -> dict[str, object]:
+def _message_of(error: Exception) -> str | None:
     try:
-        message = str(error)[:TEXT_MAX]
+        return str(error)[:TEXT_MAX]
     except Exception:
+        return None
+
+
+def _described(error: Exception) -> dict[str, object]:
+    if (message := _message_of(error)) is None:
         message = type(error).__name__
     members = vars(error) | {"args": error.args}
     if isinstance(error, OSError):
@@ -97,19 +103,43 @@ def _from_copy(value: Any) -> Any:
 
 def _restored(described: dict[str, Any]) -> Exception:
     """It imports nothing and calls no `__init__`. The error gets the nearest of its classes that this process has."""
-    known = {_name_of(one): one for one in _with_subclasses(Exception)}
-    fields = _from_copy(described.get("fields", {}))
-    fields["args"] = fields.get("args", [described.get("message")])
+    known = {_name_of(one): one for one in _with_subclasses(Exception) if not issubclass(one, _SavedMessage)}
+    fields, message = _from_copy(described.get("fields", {})), described.get("message")
+    fields["args"] = fields.get("args", [message])
     for name in described.get("classes", ()):
         with suppress(KeyError, TypeError):
             error = known[name].__new__(known[name])
             break
     else:
         error = Exception()
+    _fill(error, fields)
+    if isinstance(message, str) and _message_of(error) != message:
+        with suppress(Exception):  # a class may refuse subclasses
+            kind: Any = type(error)
+            error = _fill(kind.__new__(_with_saved_message(kind)), fields | {"_saved_message": message})
+    return error
+
+
+def _fill(error: Exception, fields: dict[str, Any]) -> Exception:
     for name, value in fields.items():
         with suppress(AttributeError, TypeError):
             object.__setattr__(error, name, value)
     return error
+
+
+class _SavedMessage:
+    """For a class that makes its message from objects that the copy lacks."""
+
+    _saved_message = ""
+
+    def __str__(self) -> str:
+        return self._saved_message
+
+
+@cache
+def _with_saved_message(kind: type[Exception]) -> type[Exception]:
+    names = {"__module__": kind.__module__, "__qualname__": kind.__qualname__}
+    return type(kind.__name__, (_SavedMessage, kind), names)
 
 
 def _with_subclasses(kind: type[Exception]) -> Iterator[type[Exception]]:
