@@ -6,8 +6,8 @@ export function brand(classes: Record<string, { prototype: Error }>): void {
         Object.defineProperty(Class.prototype, mark, { value: true });
         Object.defineProperty(Class, Symbol.hasInstance, {
             value(this: unknown, value: unknown): boolean {
-                // An application's subclass inherits this method.
-                if (this !== Class) return Function.prototype[Symbol.hasInstance].call(this, value);
+                // An application's subclass inherits this method. That of `Error` also knows the saved errors of steps.
+                if (this !== Class) return Error[Symbol.hasInstance].call(this, value);
                 return typeof value === "object" && value !== null && mark in value;
             },
         });

@@ -13,6 +13,10 @@ class NodeJobs(NodeTest):
         self.serve()
         self.run_each("jobs")
 
+    def test_steps(self):
+        self.serve()
+        self.run_each("steps")
+
     def test_a_thawed_worker_starts_no_job_that_another_has_finished(self):
         self.serve()
         self.http.post("/api/queues", {"name": "frozen", "lock_ms": 1000, "backoff_ms": 0, "backoff_max_ms": 0})

@@ -35,9 +35,9 @@ export class CaughtErrors {
         return this.#saved.get(name);
     }
 
-    /** It resolves when the broker has all errors so far. */
+    /** It resolves when the broker has all errors so far. An error that comes meanwhile may not be caught. */
     async save(send: (name: string, text: string) => Promise<unknown>): Promise<void> {
-        for (const [name, entry] of this.#unsaved) {
+        for (const [name, entry] of [...this.#unsaved]) {
             this.#saved.set(name, entry.error);
             await (entry.saving ??= send(name, JSON.stringify(described(entry.error))));
             this.#unsaved.delete(name);

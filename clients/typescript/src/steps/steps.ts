@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 
 import { KontikiError, WaitTimeout } from "../errors.js";
 import { around } from "../hooks.js";
-import type { Job } from "../job.js";
+import { Snooze, type Job } from "../job.js";
 import { Aborted, LockLost } from "../worker-errors.js";
 import { Burst } from "./burst.js";
 import { CaughtErrors } from "./caught.js";
@@ -222,7 +222,8 @@ export class Steps {
             if (run.isInterrupted) throw this.#suspension();
             return value;
         } catch (error) {
-            const isOwn = error instanceof Suspended || error instanceof Aborted || error instanceof StepRefused;
+            // The verdict of a snooze cannot name a failed step, so a saved one would come again for ever.
+            const isOwn = [Suspended, Aborted, StepRefused, Snooze].some((Kind) => error instanceof Kind);
             if (!isOwn && !this.job.signal.aborted) this.#caught.note(name, error);
             throw error;
         } finally {

@@ -25,6 +25,7 @@ export class Turns {
             const rank = Math.min(...this.#waiting.keys());
             await this.#waiting.get(rank)!();
             this.#waiting.delete(rank);
+            await nextTurn(); // the failure of a wait or a call reaches the handler one turn later
         }
         this.#isServing = false;
     }

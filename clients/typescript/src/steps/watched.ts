@@ -1,4 +1,5 @@
 // The promise of a step knows whether the handler still awaits it. So a wait that has lost a race holds nothing up.
+import { Suspended } from "./errors.js";
 
 type Reaction = ((outcome: never) => unknown) | null | undefined;
 
@@ -68,7 +69,10 @@ export class Watched<Value> extends Promise<Value> {
     ): Promise<Next | Other> {
         this.onUse();
         if (!isOfEngine(onValue)) {
-            const derived = new Watched<Next | Other>(this.#then(onValue, onError), this.onUse);
+            const inner = this.#then<Next, Other>(onValue, onError);
+            const derived = new Watched<Next | Other>(inner, this.onUse);
+            // The handler may unwind before it awaits this promise.
+            inner.catch((error: unknown) => error instanceof Suspended && derived.ignoreRejection());
             this.#needs.push(() => !derived.isUsed || derived.isAwaited);
             return derived;
         }
