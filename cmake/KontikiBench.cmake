@@ -45,7 +45,8 @@ function(kontiki_bench_tests)
   endif()
   kontiki_add_test(bench_pages python3 -B ${PROJECT_SOURCE_DIR}/bench/pages_test.py)
   set_tests_properties(bench_pages PROPERTIES LABELS bench TIMEOUT 60)
-  kontiki_add_test(bench_smoke python3 -B ${PROJECT_SOURCE_DIR}/bench/smoke_test.py)
+  # As in `make bench`, this is Debian's own Python, which has the Kafka client.
+  kontiki_add_test(bench_smoke /usr/bin/python3 -B ${PROJECT_SOURCE_DIR}/bench/smoke_test.py)
   set_tests_properties(bench_smoke PROPERTIES LABELS bench TIMEOUT 1800 COST 100
     ENVIRONMENT "KONTIKI=$<TARGET_FILE:kontiki>;KONTIKI_TEST_BENCH=$<TARGET_FILE:kontiki_bench>")
 endfunction()
