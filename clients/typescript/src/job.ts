@@ -77,9 +77,12 @@ export class Snooze extends Error {
     readonly waitMs: number;
     readonly reason?: string;
 
-    /** @param reason The job's history shows it. */
-    constructor(waitMs: number | Date, reason?: string) {
-        super("The handler has put the job off.");
+    /**
+     * @param reason The job's history shows it.
+     * @param options If its `cause` is the saved error of a step, that step runs again.
+     */
+    constructor(waitMs: number | Date, reason?: string, options?: { cause?: unknown }) {
+        super("The handler has put the job off.", options);
         if (reason) this.reason = String(reason);
         this.waitMs = checkWaitOfVerdict(waitMs);
     }

@@ -60,8 +60,7 @@ bool has_entry_field(const VerdictName& named, std::string_view name) {
   if (name == "reason") return takes_reason(named.kind);
   if (name == "result" || name == "result_error") return named.kind == Verdict::Kind::kAccept;
   if (name == "progress") return named.kind == Verdict::Kind::kExtend;
-  if (name == "failed_step")
-    return named.kind == Verdict::Kind::kReject || named.kind == Verdict::Kind::kRelease;
+  if (name == "failed_step") return takes_reason(named.kind);
   if (name == "tries") return named.kind == Verdict::Kind::kRelease;
   if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   return name == "receipt" || (!name.empty() && name == named.time);

@@ -81,6 +81,7 @@ function handle(job) {
             run(inner).catch(async (error) => {
                 if (!(error instanceof Declined)) throw error;
                 const value = [error.code, error.message, await run(then)];
+                if (raises === "snooze") throw new kontiki.Snooze(500, "", { cause: error });
                 return raises ? Promise.reject(error) : value;
             }),
         stamped(step, values) {

@@ -145,6 +145,8 @@ class Run:
             return await self.do(instruction)
         except Declined as error:
             value = [error.code, str(error), await self.do(then)]
+            if raises == "snooze":
+                raise kontiki.Snooze(0.5) from error
             if raises:
                 raise
             return value

@@ -198,6 +198,16 @@ def an_error_that_is_raised_again_repeats_its_step(stage):
     same((stage.result(job), stage.ran()), (["paid"], ["charge", "notify", *["charge"] * (1 if stage.is_fake else 3)]))
 
 
+def a_snooze_for_an_error_repeats_its_step(stage):
+    if stage.is_go:  # a snooze has no cause there
+        return
+    charge = ["step", "charge", ["either", "mended", ["value", "paid"], ["decline"]]]
+    job = stage.run(["unless_declined", charge, step("notify"), "snooze"])
+    until("the error is saved", lambda: "notify" in stage.ran())
+    stage.open("mended")
+    same(stage.result(job), ["paid"])
+
+
 def a_thread_of_a_step_cannot_wait(stage):
     if stage.is_concurrent:
         return
@@ -403,5 +413,5 @@ WITH_BROKERS = (
     a_stop_gives_the_job_back_at_its_next_step, only_the_holder_of_the_lock_saves,
     a_job_that_is_cancelled_before_its_wait_frees_its_key,
     lost_answers_and_refusals_repeat_no_step, a_wait_that_is_refused_rejects_the_job,
-    a_signal_whose_answer_is_lost_does_not_count_as_refused,
+    a_signal_whose_answer_is_lost_does_not_count_as_refused, a_snooze_for_an_error_repeats_its_step,
 )

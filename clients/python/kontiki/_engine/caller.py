@@ -60,7 +60,7 @@ class Caller:
     def _verdict_after(self, error: BaseException, handler: Handler, job: Job[Any],
                        on_failure: Callable[[BaseException, Verdict], None]) -> Verdict:
         if isinstance(error, Snooze):
-            return snooze(error.wait, error.reason)
+            return snooze(error.wait, error.reason)._replace(failed_steps=failed_steps_of(job, error))
         if job.aborted.is_set():
             return GIVE_BACK  # the abort was reported, and has chosen the real verdict
         if (steps := job._hold.steps) is not None and steps.verdict is not None:

@@ -107,7 +107,9 @@ export class Handlers {
             if (job.signal.aborted) return GIVE_BACK; // the abort was reported, and has chosen the real verdict
             const suspension = DeliveredJob.suspension(job);
             if (suspension) return suspension;
-            if (error instanceof Snooze) return snooze(error.waitMs, error.reason);
+            if (error instanceof Snooze) {
+                return { ...snooze(error.waitMs, error.reason), failed_step: DeliveredJob.failedSteps(job, thrown) };
+            }
             if (error instanceof LockLost && (error.code === NOT_HOLDER || error.code === STEPS_LOST)) {
                 this.log.report(error, job);
                 return GIVE_BACK;
