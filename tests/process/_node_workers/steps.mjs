@@ -1,5 +1,7 @@
 // Steps beside each other, and their errors. Each delivery of a job must go the same way.
-import { assert, client, kontiki, queue, RULES, until, work } from "./rig.mjs";
+import { once } from "node:events";
+
+import { assert, client, kontiki, numbers, queue, RULES, sleep, until, work } from "./rig.mjs";
 
 /** Gives the result of one job. */
 async function resultOf(handler, meanwhile) {
@@ -82,4 +84,54 @@ export async function aWaitWithThenMayBeAwaitedLater() {
         return first;
     });
     assert.equal(result, "woken");
+}
+
+export async function functionsThatWaitMayBeAwaitedInAnyOrder() {
+    const result = await resultOf(async (job) => {
+        const nap = async (name) => (await job.sleep(name, 1), name);
+        const [first, second] = [nap("first"), nap("second")];
+        return [await second, await first];
+    });
+    assert.deepEqual(result, ["second", "first"]);
+    // Any other unhandled rejection still ends the process.
+    const reason = new Error("forgotten");
+    const ended = once(process, "uncaughtException");
+    void Promise.reject(reason);
+    assert.deepEqual(await ended, [reason, "unhandledRejection"]);
+}
+
+export async function stepsThatFailTogetherCostOneTry() {
+    let deliveries = 0;
+    const result = await resultOf(async (job) => {
+        const isDown = ++deliveries === 1;
+        const parts = numbers(8).map((part) => job.step(`${part}`, () => isDown && Promise.reject(new Error("down"))));
+        await Promise.all(parts).catch(async (error) => {
+            await Promise.allSettled(parts);
+            await job.step("notice", () => {});
+            throw error;
+        });
+        return deliveries;
+    });
+    assert.equal(result, 2);
+}
+
+export async function aStepThatIsNeverAwaitedFailsItsTry() {
+    const result = await resultOf((job) => {
+        void job.step("mail", () => sleep(1).then(() => assert(job.attempt > 1)));
+        return job.attempt;
+    });
+    assert.equal(result, 2);
+}
+
+export async function aSavedErrorHasNoSecret() {
+    const headers = { Authorization: "Bearer s3cret", Accept: "text/html" };
+    const config = { headers, data: '{"password":"s3cret"}', url: "/pay" };
+    const result = await resultOf(async (job) => {
+        const refuse = () => Promise.reject(Object.assign(new Error("refused"), { status: 401, config }));
+        const error = await job.step("charge", refuse).catch((error) => error);
+        await job.sleep("nap", 1);
+        return [error.status, error.config];
+    });
+    const hidden = { headers: { ...headers, Authorization: "[hidden]" }, data: "[hidden]", url: "/pay" };
+    assert.deepEqual(result, [401, hidden]);
 }

@@ -219,7 +219,7 @@ class Steps:
             if name in self._interrupted or self.gate.is_closed:
                 raise
             raise _nested_in(name) from None
-        except Exception as error:
+        except (Exception, asyncio.CancelledError) as error:
             if not isinstance(error, (StepRefused, LockLost)) and not self._job.aborted.is_set():
                 self._caught.note(name, error)
             raise

@@ -6,6 +6,9 @@ const MEMBERS_MAX = 32;
 const DEPTH_MAX = 3;
 /** The fields of an error have at most so many characters of JSON. */
 const FIELDS_MAX = 8000;
+/** The errors of HTTP clients hold their requests. Everyone who may read the queue can see a saved error. */
+const SECRET_NAME = /authorization|^auth$|token|secret|passw|cookie|credential|api.?key/i;
+const SECRET_TEXT = /(token|secret|passw|api.?key)\w{0,8}(=|" ?:)|:\/\/[^/@]{1,200}@/i;
 const CLASSES = Symbol.for("kontiki.classes");
 
 interface Described {
@@ -20,7 +23,8 @@ interface Described {
 /** An error is saved only when the handler goes on behind it. */
 export class CaughtErrors {
     readonly #unsaved = new Map<string, { error: unknown; saving?: Promise<unknown> }>();
-    readonly #saved = new Map<string, unknown>();
+    /** The errors of one `round` came before the handler went on, and stand in their order. */
+    readonly #saved = new Map<string, { error: unknown; round?: object }>();
 
     get hasUnsaved(): boolean {
         return this.#unsaved.size > 0;
@@ -31,23 +35,34 @@ export class CaughtErrors {
     }
 
     replay(name: string, text: string): unknown {
-        this.#saved.set(name, restored(JSON.parse(text) as Described));
-        return this.#saved.get(name);
+        const error = restored(JSON.parse(text) as Described);
+        this.#saved.set(name, { error });
+        return error;
     }
 
     /** It resolves when the broker has all errors so far. An error that comes meanwhile may not be caught. */
     async save(send: (name: string, text: string) => Promise<unknown>): Promise<void> {
-        for (const [name, entry] of [...this.#unsaved]) {
-            this.#saved.set(name, entry.error);
+        const round = [...this.#unsaved];
+        for (const [name, { error }] of round) if (!this.#saved.has(name)) this.#saved.set(name, { error, round });
+        for (const [name, entry] of round) {
             await (entry.saving ??= send(name, JSON.stringify(described(entry.error))));
             this.#unsaved.delete(name);
         }
     }
 
-    /** These saved errors have ended the delivery after all, so the next one runs their steps again. */
+    /**
+     * These saved errors have ended the delivery after all, so the next one runs their steps again.
+     * `Promise.all` gives only its first error. Nobody has handled the later ones of that round, so they count too.
+     */
     behind(error: unknown): FailedStep[] {
         const causes = withCauses(error);
-        return [...this.#saved].filter(([, own]) => causes.has(own)).map(([name]) => ({ kind: "step", name }));
+        const [failed, rounds] = [[] as FailedStep[], new Set<object | undefined>()];
+        for (const [name, own] of this.#saved) {
+            if (!causes.has(own.error) && !rounds.has(own.round)) continue;
+            failed.push({ kind: "step", name });
+            if (own.round) rounds.add(own.round);
+        }
+        return failed;
     }
 }
 
@@ -61,7 +76,7 @@ function described(error: unknown): Described {
     let room = FIELDS_MAX;
     const members = Object.entries({ ...error, cause: error.cause, code: (error as { code?: unknown }).code });
     const fields = members
-        .map(([name, value]) => [name, copyOf(value, DEPTH_MAX)] as const)
+        .map(([name, value]) => [name, copyOf(value, DEPTH_MAX, name)] as const)
         .filter((field) => {
             const size = JSON.stringify(field).length;
             return size <= room && (room -= size) >= 0;
@@ -70,15 +85,19 @@ function described(error: unknown): Described {
     return { type, message, classes, fields: Object.fromEntries(fields) };
 }
 
-/** Keeps the part of a value that JSON can hold. */
-function copyOf(value: unknown, depth: number): unknown {
-    if (typeof value === "string") return value.slice(0, TEXT_MAX);
+/** Keeps the part of a value that JSON can hold, apart from secrets. */
+function copyOf(value: unknown, depth: number, field = ""): unknown {
+    if (typeof value === "string") {
+        const text = value.slice(0, TEXT_MAX);
+        return SECRET_NAME.test(field) || SECRET_TEXT.test(text) ? "[hidden]" : text;
+    }
     if (value === null || typeof value === "number" || typeof value === "boolean") return value;
     if (typeof value !== "object" || depth === 0) return undefined;
-    if (Array.isArray(value)) return value.slice(0, MEMBERS_MAX).map((one) => copyOf(one, depth - 1));
+    if (Array.isArray(value)) return value.slice(0, MEMBERS_MAX).map((one) => copyOf(one, depth - 1, field));
     const own = value instanceof Error ? { ...value, name: value.name, message: value.message } : value;
     const members = Object.entries(own).filter(([name]) => !name.startsWith("_"));
-    return Object.fromEntries(members.slice(0, MEMBERS_MAX).map(([name, one]) => [name, copyOf(one, depth - 1)]));
+    const copies = members.slice(0, MEMBERS_MAX).map(([name, one]) => [name, copyOf(one, depth - 1, name)]);
+    return Object.fromEntries(copies);
 }
 
 function restored({ type, message, classes = [], fields, thrown }: Described): unknown {

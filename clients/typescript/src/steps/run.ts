@@ -17,6 +17,21 @@ export interface Run {
 
 export const inside = new AsyncLocalStorage<Run>();
 
+let isListening = false;
+
+/** An `async` function that the handler has not awaited yet rejects with `Suspended` too, which would end the process. */
+function onUnhandledRejection(reason: unknown): void {
+    if (reason instanceof Suspended || process.listenerCount("unhandledRejection") > 1) return;
+    // Node then deals with it as if this listener had never been there.
+    process.off("unhandledRejection", onUnhandledRejection);
+    isListening = false;
+    void Promise.resolve().then(() => {
+        throw reason;
+    });
+}
+
 export function suspension(isStop: boolean): Suspended {
+    if (!isListening) process.on("unhandledRejection", onUnhandledRejection);
+    isListening = true;
     return new Suspended(isStop ? STOPS : WAITS);
 }

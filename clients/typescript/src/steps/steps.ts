@@ -16,10 +16,7 @@ import { SavedSteps, type Ranked } from "./saved.js";
 import { nextTurn, Turns } from "./turns.js";
 import type { Child, SavedStep, Timeout, Wait } from "./types.js";
 import { checkName, textOf, timeOf, timeoutOf, valueOf } from "./values.js";
-import { Watched } from "./watched.js";
-
-/** Gives the promise that the handler has got for a step. */
-type Outcome = () => Watched<unknown>;
+import { Watched, type Outcome } from "./watched.js";
 
 export class Steps {
     /** Once the handler has ended with `Suspended`: the entries of its wait. It is empty for a stop. */
@@ -28,6 +25,8 @@ export class Steps {
     readonly #waits = new Map<Wait, Outcome>();
     readonly #failures = new Set<unknown>();
     #failureBesideWait?: { error: unknown };
+    /** The handler has ended without ever awaiting that step. */
+    #forgottenFailure?: { error: unknown };
     readonly #openCalls: Wait[] = [];
     readonly #burst = new Burst();
     readonly #caught = new CaughtErrors();
@@ -59,7 +58,7 @@ export class Steps {
     }
 
     step(name: string, work: () => unknown): Promise<unknown> {
-        return this.#watched(async () => {
+        return this.#watched(async (outcome) => {
             const saved = this.#begin("step", name);
             const subject = `The value of the step ${inspect(name)}`;
             if (typeof work !== "function") {
@@ -70,12 +69,12 @@ export class Steps {
             return this.#gate
                 .entered(async () => {
                     if (this.#caught.hasUnsaved) await this.#saveCaught();
-                    const value = textOf(subject, await this.#run(name, work));
+                    const value = textOf(subject, await this.#run(name, work, outcome));
                     const answer = await this.#send<Partial<SavedStep>>("steps", { action: "save", name, value });
                     return valueOf(subject, answer.value ?? value, answer.value_base64);
                 })
                 .catch((error: unknown) => {
-                    const hasWait = this.#waits.values().some((outcome) => outcome().isAwaited);
+                    const hasWait = this.#waits.values().some((ofWait) => ofWait().isAwaited);
                     if (hasWait && !(error instanceof Suspended)) this.#failureBesideWait ??= { error };
                     throw error;
                 });
@@ -147,6 +146,7 @@ export class Steps {
         this.#isOver = true;
         await this.#gate.whenIdle();
         if (this.#lost) throw this.#lost;
+        if (!failure && this.#forgottenFailure) throw this.#forgottenFailure.error;
         if (failure && this.#openCalls.length > 0 && failedStepsOf(failure.error).length > 0) {
             // A rejection would cancel the children of the other calls. The error comes again when they have ended.
             this.verdict = this.#openCalls;
@@ -212,7 +212,7 @@ export class Steps {
         return (this.#isStopped ||= this.link.isStopping());
     }
 
-    async #run(name: string, work: () => unknown): Promise<unknown> {
+    async #run(name: string, work: () => unknown, outcome: Outcome): Promise<unknown> {
         const run = { steps: this, name, hasEnded: false, isInterrupted: false };
         const hooks = this.link.hooks.filter((hook) => hook.aroundStep !== undefined);
         try {
@@ -222,9 +222,9 @@ export class Steps {
             if (run.isInterrupted) throw this.#suspension();
             return value;
         } catch (error) {
-            // The verdict of a snooze cannot name a failed step, so a saved one would come again for ever.
             const isOwn = [Suspended, Aborted, StepRefused, Snooze].some((Kind) => error instanceof Kind);
             if (!isOwn && !this.job.signal.aborted) this.#caught.note(name, error);
+            if (!isOwn && this.#isOver && !outcome().isUsed) this.#forgottenFailure ??= { error };
             throw error;
         } finally {
             run.hasEnded = true;

@@ -3,6 +3,9 @@ import { Suspended } from "./errors.js";
 
 type Reaction = ((outcome: never) => unknown) | null | undefined;
 
+/** Gives the promise that the handler has got for a step. */
+export type Outcome = () => Watched<unknown>;
+
 interface Contest {
     members: number;
     isDecided: boolean;
