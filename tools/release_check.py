@@ -11,6 +11,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 PASSED = Path("tests/passed.txt")
+# The part `clients` writes this file, so it is in no subject.
+WITHOUT_RESULTS = ":!tests/clients/results.json"
 COSTS = Path("build/costs/parts")
 CORE = "src/raft src/multiraft src/storage src/partition src/share src/group src/transaction src/metadata src/broker"
 
@@ -52,7 +54,7 @@ def passed() -> dict[str, str]:
 
 def has_changed(piece: str, commit: str) -> bool:
     """Whether the subject differs from that commit. One that this clone lacks counts as different."""
-    subject = PARTS[PIECES[piece][0]].subject.split()
+    subject = [*PARTS[PIECES[piece][0]].subject.split(), WITHOUT_RESULTS]
     differs = subprocess.run(["git", "diff", "--quiet", commit, "--", *subject], check=False).returncode != 0
     return differs or bool(git("ls-files", "--others", "--exclude-standard", "--", *subject))
 
