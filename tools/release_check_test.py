@@ -47,6 +47,11 @@ class ReleaseCheck(unittest.TestCase):
         self.assertEqual(self.check("run", "explore").returncode, 0)
         self.assertEqual((self.root / "tests/passed.txt").read_text(), "# about\n")
 
+    def test_the_results_that_a_part_writes_do_not_make_it_due(self):
+        self.write("tests/clients/results.json", "{}")
+        self.check("run", "clients-2")
+        self.assertFalse(self.is_due("clients-2"))
+
     def test_a_name_stands_for_its_pieces(self):
         self.assertEqual(re.findall("^ran (.*)", self.check("run", "address", "long-2").stdout, re.MULTILINE),
                          ["address-unit 1 of 1", "address-broker 1 of 1", f"long 2 of {PARTS['long'].pieces}"])
