@@ -41,7 +41,7 @@ class NodeOutbox(ProjectTest):
         example.terminate()
         example.ends()
 
-        self.http.post("/api/queues", {"name": "ledger", "keep_ms": 86_400_000})
+        self.http.post("/api/queues", {"name": "ledger", "keep_ms": 86_400_000, "priorities": False})
         worker, self.committed = self.ledger("work"), []
         for step in ("before the add", "within the adds", "before the delete", "after the delete"):
             self.order()
