@@ -116,7 +116,8 @@ func (r *routes) takeLast(a ask) *reply {
 		return answer
 	}
 	for _, queue := range r.worker.queues {
-		if info, err := r.describe(r.ctx, queue, r.takeTimeout); err != nil || info.Followers != nil && *info.Followers > 0 {
+		info, err := r.describe(r.ctx, queue, r.takeTimeout)
+		if err != nil || info.Ready != nil && *info.Ready > 0 || info.Followers != nil && *info.Followers > 0 {
 			return r.take(a)
 		}
 	}

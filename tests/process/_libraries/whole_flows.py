@@ -144,3 +144,14 @@ def a_burst_waits_for_a_redriven_follower(flows):
     flows.mend("a sweep")
     same(flows.redrive_job("sweep"), True)
     same([one["id"] for one in flows.work(1, 1, True)], ["sweep"])
+
+
+def a_burst_runs_a_job_that_gets_ready_behind_its_take(flows):
+    proxy, added = flows.through_proxy(), []
+
+    def add_behind_the_take(path):
+        if path.startswith("/api/queues/") and proxy.seen("/take") and not added:
+            late = {"value": '{"name":"job","data":[]}', "id": "late"}
+            added.append(flows.scene.http.post(f"/queues/{flows.scene.queue}/add", {"jobs": [late]}))
+    proxy.fate = add_behind_the_take
+    same([one["id"] for one in flows.work(1, 1, True)], ["late"])

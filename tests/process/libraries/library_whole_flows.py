@@ -22,6 +22,7 @@ SITUATIONS = (
 )
 WITH_A_BROKER = (
     whole_flows.a_burst_waits_for_a_redriven_follower,
+    whole_flows.a_burst_runs_a_job_that_gets_ready_behind_its_take,
     whole_flows.a_flow_with_a_job_that_is_too_large_stores_nothing,
 )
 

@@ -107,7 +107,7 @@ class Routes:
         for name in self.names:
             request = Request("GET", f"/api/queues/{self._prefix}{name}")
             queue, error = self._transport.attempt(request, self._take_timeout)
-            if error is not None or queue.get("followers"):
+            if error is not None or queue.get("followers") or queue.get("ready"):
                 return self.take(ask)
         return reply
 

@@ -8,6 +8,8 @@ import { deliveryOf } from "./delivery.js";
 import type { Lease, Taken } from "./lease.js";
 import type { Verdict } from "./verdict.js";
 
+type Described = Pick<QueueInfo, "lock_ms" | "followers" | "ready">;
+
 // A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
 export const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
@@ -75,11 +77,11 @@ export class Routes {
         return undefined;
     }
 
-    async #describe(queue: string, timeoutMs: number): Promise<Answer<Pick<QueueInfo, "lock_ms" | "followers">>> {
+    async #describe(queue: string, timeoutMs: number): Promise<Answer<Described>> {
         if (this.group) {
             const path = `/api/group?name=${this.group}&limit=1`;
             const answer = await this.transport.attempt<object>({ method: "GET", path }, timeoutMs);
-            if (!answer.error) return { fields: { lock_ms: LOCK_MS_USUAL, followers: 0 } };
+            if (!answer.error) return { fields: { lock_ms: LOCK_MS_USUAL, followers: 0, ready: 0 } };
             if (answer.error.code !== NO_GROUP) return answer;
             const message = `The subscription '${this.group}' does not exist. Call its ensure() first.`;
             return { error: new KontikiError(message, answer.error) };
@@ -102,7 +104,7 @@ export class Routes {
         if (reply.taken.length > 0 || reply.error || this.group) return reply;
         for (const queue of this.queues) {
             const answer = await this.#describe(queue, this.#takeTimeoutMs);
-            if (answer.error || answer.fields.followers) return this.take(ask);
+            if (answer.error || answer.fields.followers || answer.fields.ready) return this.take(ask);
         }
         return reply;
     }
